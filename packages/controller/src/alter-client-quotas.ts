@@ -39,7 +39,7 @@ export function handleAlterClientQuotas(
     const rejection =
       requestError ?? (problem === null ? null : createRejection(ErrorCode.INVALID_REQUEST, problem))
     if (rejection === null && !validateOnly) records.push(...buildQuotaRecords(first!, image))
-    return { entity: sortQuotaEntity(entity), ...rejection }
+    return { entity: sortQuotaEntity(entity), errorCode: ErrorCode.NONE, ...rejection }
   })
   return { records, response: { entries: results } }
 }

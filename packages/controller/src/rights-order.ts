@@ -11,7 +11,7 @@ import { credentialKey, quotaKey } from '@millrace/metadata'
 import { type AclEntry, type AclEntryFilter, matchesAclFilter, type RequestOf } from '@millrace/protocol'
 
 export type RightsApi = 'CreateAcls' | 'DeleteAcls' | 'AlterUserScramCredentials' | 'AlterClientQuotas'
-export type RightsRequest = { [N in RightsApi]: RightsRequestOf<N> }[RightsApi]
+export type RightsRequest = { [N in RightsApi]: RequestOf<N> }[RightsApi]
 
 /** A key is a credential's or a quota's. A password has no `value`, because two are never taken for the same. */
 type Entry =

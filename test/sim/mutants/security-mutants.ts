@@ -141,8 +141,8 @@ export const securityMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'packages/broker/src/supervisor/supervisor.ts',
-        find: '{ ...request, ...order }',
-        replace: 'request',
+        find: 'fields.knownOffset === NO_OFFSET',
+        replace: 'false',
       },
     ],
   },

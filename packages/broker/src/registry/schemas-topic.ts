@@ -86,7 +86,7 @@ export class SchemasTopic {
       assignments: [],
       configs: [],
     }
-    const request = { topics: [topic], timeoutMs: REQUEST_TIMEOUT_MS, validateOnly: true }
+    const request = { topics: [topic], timeoutMs: REQUEST_TIMEOUT_MS, validateOnly: true, owner: null }
     const { errorCode } = (await controller.request('CreateTopics', request, REQUESTER)).topics[0]!
     if (errorInfo(errorCode).retriable) return 'no controller responds'
     this.isAnnounced = errorCode === ErrorCode.TOPIC_ALREADY_EXISTS

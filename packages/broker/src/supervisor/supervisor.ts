@@ -461,10 +461,11 @@ export class Supervisor {
     request,
     requester,
   }: ControllerCall<N>): Promise<ResponseInputOf<N>> {
-    // Set once for all attempts, so that the controller can tell if they are delayed.
-    const order = 'knownOffset' in request &&
-      request.knownOffset === NO_OFFSET && { knownOffset: this.#image.position.lastOffset }
-    const response = await this.#controller.request(api, { ...request, ...order }, requester)
+    // Only changes of rights have this field. It is set once for all attempts, so that the controller can tell if they are delayed.
+    const fields = request as { readonly knownOffset?: Offset }
+    const knownOffset = this.#image.position.lastOffset
+    const body = fields.knownOffset === NO_OFFSET ? ({ ...fields, knownOffset } as RequestOf<N>) : request
+    const response = await this.#controller.request(api, body, requester)
     await this.#whenMetadataApplied()
     return response
   }

@@ -77,8 +77,8 @@ export class RightsChanges {
     for (const { fields, message } of unenforcedAclWarnings(added)) env.log.warn(fields, message)
     const isRevocation = this.#isRevocation(request)
     const isEnforced = isRevocation || api === 'CreateAcls'
-    const names =
-      isRevocation && records.length > 0 ? (['revoked', 'requested'] as const) : (['requested'] as const)
+    const revokesNow = isRevocation && records.length > 0
+    const names = revokesNow ? (['revoked', 'requested'] as const) : (['requested'] as const)
     const offset = (context.image.position.lastOffset + records.length + names.length) as Offset
     const marked = {
       ...decision,
@@ -90,7 +90,8 @@ export class RightsChanges {
     const result = await committing
     if (result !== response || !isEnforced) return result
 
-    const revokedOffset = isRevocation ? rightsOffset(quorum.image, 'revoked') : NO_OFFSET
+    const earlierOffset = isRevocation ? rightsOffset(context.image, 'revoked') : NO_OFFSET
+    const revokedOffset = revokesNow ? offset : earlierOffset
     const errorMessage = await this.enforcement.wait(revokedOffset)
     if (errorMessage !== null)
       return createErrorResponse(api, body, { errorCode: ErrorCode.REQUEST_TIMED_OUT, errorMessage })

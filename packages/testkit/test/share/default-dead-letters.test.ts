@@ -1,7 +1,9 @@
 /** The dead letters of a share group that names no topic for them. */
 import { randomBytes } from 'node:crypto'
+import { Cluster } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
+import { ErrorCode } from '@millrace/protocol'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { ControllerRoute } from '../../../broker/src/controller/controller-route.ts'
 import {
@@ -204,6 +206,14 @@ describe('with ACLs', () => {
       expect(await rig.storedValues(`dlq.t${groups}`)).toEqual(['0'])
     })
   })
+
+  it('a client may not create a topic that counts against another user', () =>
+    withMember(async (rig) => {
+      await rig.grant('tenant', 'create topic own')
+      const request = { topics: [{ name: 'own' }], owner: 'User:member' }
+      const { topics } = await new Cluster(rig.optionsOf('tenant')).requestAny('CreateTopics', request)
+      expect(topics).toMatchObject([{ errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED }])
+    }))
 
   it('a queue continues if everyone may read a topic without ACLs', () =>
     withRig({ isSecured: true, config: { 'allow.everyone.if.no.acl.found': true } }, async (rig) => {

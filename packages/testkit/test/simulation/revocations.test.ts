@@ -99,7 +99,7 @@ it.each([101, 102, 103])(
 
 describe('a delayed change does not undo a later one:', () => {
   const DENIAL = { ...ACL, permission: 'deny' } as const
-  const quota = (rate: number) => [{ entity: { user: 'ann' }, quotas: { producer_byte_rate: rate } }]
+  const quota = (rate: number | null) => [{ entity: { user: 'ann' }, quotas: { producer_byte_rate: rate } }]
   const stateOf = (admin: Admin) =>
     Promise.all([admin.describeAcls(), admin.describeScramUsers(null), admin.describeClientQuotas()])
 
@@ -135,6 +135,18 @@ describe('a delayed change does not undo a later one:', () => {
       expect(JSON.stringify(response)).toContain('Send it again')
     }),
   )
+
+  it('a quota that was never stored, after its removal', () =>
+    simulate({ seed: 1, config }, async (sim) => {
+      await using admin = adminOf(sim, 'old')
+      const other = clusterOf(sim)
+      const { finalizedFeaturesEpoch: knownOffset } = await other.requestAny('ApiVersions', {})
+      await admin.alterClientQuotas(quota(null))
+      const entity = [{ entityType: 'user', entityName: 'ann' }]
+      const entries = [{ entity, ops: [{ key: 'producer_byte_rate', value: 9000, remove: false }] }]
+      await other.requestAny('AlterClientQuotas', { entries, knownOffset })
+      expect(await admin.describeClientQuotas()).toEqual([])
+    }))
 
   it.each([false, true])(
     "another client's ACL that was never stored, to the controller; restart: %s",
