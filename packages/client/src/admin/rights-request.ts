@@ -18,5 +18,9 @@ export async function requestRightsChange<
   // Only Millrace has a native protocol.
   const order = nativeWire > 0 ? { knownOffset: finalizedFeaturesEpoch as Offset } : {}
   // The compiler can't tell that each of these requests is an object with that field.
-  return await cluster.requestController(api, { ...(body as object), ...order } as RequestInputOf<Name>, signal)
+  return await cluster.requestController(
+    api,
+    { ...(body as object), ...order } as RequestInputOf<Name>,
+    signal,
+  )
 }
