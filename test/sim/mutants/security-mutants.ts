@@ -127,8 +127,22 @@ export const securityMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'packages/server/src/controller/enforcement-waiter.ts',
-        find: '!isRevocation || (await this.#hasEnded(id))',
+        find: 'revokedOffset === NO_OFFSET || (await this.#hasEnded(id))',
         replace: 'true',
+      },
+    ],
+  },
+  {
+    id: 'grant-without-offset',
+    trap: 0,
+    foundBy: 'scenario late-grant',
+    title:
+      "a broker forwards another client's grant without its metadata offset, so a delay undoes a revocation",
+    edits: [
+      {
+        file: 'packages/broker/src/supervisor/supervisor.ts',
+        find: 'fields.knownOffset === NO_OFFSET',
+        replace: 'false',
       },
     ],
   },

@@ -6,7 +6,7 @@
  * Invariants: every shard gets every metadata update once, in commit order; a restarted shard first gets the whole image. A
  * request that changes the metadata is answered only when every serving shard has applied the change, or one is blocked.
  */
-import type { Endpoint, Env, JobRunner, Offset, Uuid } from '@millrace/base'
+import { type Endpoint, type Env, type JobRunner, NO_OFFSET, type Offset, type Uuid } from '@millrace/base'
 import { describeConfigs, imageRecords, isSecurityRecord } from '@millrace/metadata'
 import type { TransitionClient } from '@millrace/net'
 import type { MetadataImage, MetadataRecord } from '@millrace/metadata'
@@ -461,7 +461,11 @@ export class Supervisor {
     request,
     requester,
   }: ControllerCall<N>): Promise<ResponseInputOf<N>> {
-    const response = await this.#controller.request(api, request, requester)
+    // Only changes of rights have this field. It is set once for all attempts, so that the controller can tell if they are delayed.
+    const fields = request as { readonly knownOffset?: Offset }
+    const knownOffset = this.#image.position.lastOffset
+    const body = fields.knownOffset === NO_OFFSET ? ({ ...fields, knownOffset } as RequestOf<N>) : request
+    const response = await this.#controller.request(api, body, requester)
     await this.#whenMetadataApplied()
     return response
   }
