@@ -27,7 +27,8 @@
   {{- if regexMatch "^[^@]*:[^/]*$" .Values.image.repository }}
     image.repository has a tag. Move it to image.tag.
   {{- end }}
-  {{- $hasDefaults := and (get .Values.config "default.replication.factor") (get .Values.config "min.insync.replicas") }}
+  {{- $config := .Values.config | default dict }}
+  {{- $hasDefaults := and (get $config "default.replication.factor") (get $config "min.insync.replicas") }}
   {{- if and (regexMatch `^v?0\.[0-6]\.` (toString .Values.image.tag)) (eq (include "millrace.controllers" .) "3") (not $hasDefaults) }}
     An image before 0.7.0 gives new topics one replica. Change image.tag, or add default.replication.factor: 3 and min.insync.replicas: 2 to config.
   {{- end }}
