@@ -1,7 +1,8 @@
 /**
- * How a producer recognizes a copy of a consumed message. A message decodes its fields in getters, which `{ ...message }` and
- * `Object.assign` don't copy. Own getters would be copied, but defining them takes longer than reading a record.
+ * A message decodes its fields in getters, which `{ ...message }`, `Object.assign` and `structuredClone` don't copy. Own getters would be
+ * copied, but defining them takes longer than reading a record. So a message has one own property instead, which holds a symbol. A
+ * producer recognizes a copy by it, and `structuredClone` throws an error that quotes the symbol's description.
  */
 
-/** The key of a message's only own property, which every copy gets. It is global, because each package bundles this module. */
-export const MESSAGE_MARK: unique symbol = Symbol.for('millrace.message')
+/** The name of that property. */
+export const MESSAGE_MARK = 'millrace.message'

@@ -1,5 +1,5 @@
 /** The `Consumer` class: the public methods, with their types and docs. */
-import { addForeignMethods, CALL_OPTIONS, ClosedError, ConfigError, rawTopic } from '@millrace/client'
+import { CALL_OPTIONS, ClosedError, ConfigError, rawTopic, rejectListener } from '@millrace/client'
 import type { CallOptions, SkipOverloadIf, TopicName, TopicPattern, TypedPattern } from '@millrace/client'
 import {
   commitModeOf,
@@ -94,20 +94,12 @@ export class Consumer {
   /** @throws ConfigError for invalid options */
   constructor(options: ConsumerOptions) {
     this.#core = new ConsumerCore(options)
-    addForeignMethods(Consumer, {
-      name: 'a Consumer',
-      warningsOf: (consumer) => consumer.#core.cluster.warnings,
-      insteadOfEvents: "use consumer.run('orders', handler), whose done rejects if it fails",
-      ignored: {
-        'pause resume': 'call it on what run, work or subscribe returns',
-      },
-      methods: {
-        'seek commitOffsets': 'the reader that subscribe returns has seek and commit',
-        'consume process': "use consumer.run('orders', handler), or consumer.work for jobs",
-        describeGroup: 'use admin.describeGroups',
-      },
-    })
     this.#core.cluster.requestGuard?.guardMethods(this, Consumer)
+  }
+
+  /** @internal @unpublished */
+  on(): never {
+    return rejectListener('a Consumer', "use consumer.run('orders', handler), whose done rejects if it fails")
   }
 
   /** @internal For `@millrace/feed`. @unpublished */

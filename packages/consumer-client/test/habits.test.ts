@@ -1,6 +1,5 @@
-/** What users of kafkajs, BullMQ and event emitters write first: it works, or a message names the right call. */
+/** What users of kafkajs, BullMQ and event emitters write first: a message names the right call. */
 import { execFile } from 'node:child_process'
-import { once } from 'node:events'
 import { promisify } from 'node:util'
 import { Consumer, json, stream, string, topic } from '@millrace/consumer-client'
 import { describe, expect, it } from 'vitest'
@@ -27,13 +26,15 @@ describe('a call of another library', () => {
     [(c) => c.transform('orders', async function* () {}), /is a generator/],
     [(c) => c.subscribe('orders').pause({ topic: 'orders' }), /list of partitions/],
     [(c) => c.table('orders'), /table takes a typed topic/],
-    [(c) => c.process(nothing), /consumer\.work/],
-    [(c) => c.work('orders', nothing).waitUntilReady(), /await run\.ready/],
     [() => new Consumer('emails', nothing), /\.work\('emails', handler\)/],
     [() => new Consumer({ brokers: ['127.0.0.1:9092'] }), /bootstrap/],
     [() => new Consumer({ bootstrap: '127.0.0.1:9092' }).run('orders', nothing), /group: 'billing'/],
-    [(c) => c.seek({ topic: 'orders', partition: 0, offset: '0' }), /subscribe returns has seek/],
-    [(c) => c.commitOffsets([]), /subscribe returns has seek and commit/],
+    [(c) => c.on('error', nothing), /use consumer\.run/],
+    [(c) => c.run('orders', nothing).on('error', nothing), /run\.done rejects.*onClientEvent/],
+    [(c) => c.subscribe('orders').on('data', nothing), /for await/],
+    [(c) => c.read('orders', ALL).on('data', nothing), /for await/],
+    [(c) => c.run('orders', nothing).pause([{ topic: 'orders' }]), /pauses the whole run/],
+    [(c) => c.subscribe('orders').pause([{ topic: 'orders', partitions: [0] }]), /list of partitions/],
   ])('names the right one: %s', (call, remedy) =>
     inSimulation(async ({ consumer }) => {
       await using client = consumer()
@@ -41,72 +42,12 @@ describe('a call of another library', () => {
     }),
   )
 
-  it.each([
-    [(c) => c.on('message', nothing), /use consumer\.run/],
-    [(c) => c.on(c.events.GROUP_JOIN, nothing), /not an event emitter/],
-    [(c) => c.run('orders', nothing).on('error', nothing), /run\.done rejects/],
-    [(c) => void once(c.run('orders', nothing), 'ready'), /run\.ready resolves/],
-    [(c) => c.work('orders', nothing).on('failed', nothing), /onClientEvent\('handler-error'/],
-    [(c) => c.subscribe('orders').on('data', nothing), /for await/],
-    [(c) => c.read('orders', ALL).on('data', nothing), /for await/],
-    [(c) => c.pause([{ topic: 'orders' }]), /what run, work or subscribe returns/],
-    [(c) => c.run('orders', nothing).catch(nothing), /run\.done rejects/],
-    [(c) => c.run('orders', nothing).pause([{ topic: 'orders' }]), /pauses the whole run/],
-    [(c) => c.subscribe('orders').pause([{ topic: 'orders', partitions: [0] }]), /has no effect/],
-  ])('only warns of a call that a right program may make: %s', (call, remedy) =>
-    inSimulation(async ({ consumer, warnings }) => {
-      await using client = consumer()
-      call(client)
-      expect(warnings).toEqual(only(remedy))
-    }),
-  )
-
-  it('a consumer has no commit, so a program that tests for it commits through its reader', () =>
-    inSimulation(async ({ consumer }) => expect(consumer().commit).toBeUndefined()))
-
   it('two consumers of a group with different bound methods warn', () =>
     inSimulation(async ({ consumer, warnings }) => {
       const service = { bill() {}, ship() {} }
       for (const method of [service.bill, service.ship])
         await consumer().run(orders, method.bind(service)).ready
       expect(warnings).toEqual(only(/reads orders twice/))
-    }))
-
-  sampledTests(1, ['disconnect', 'stop'])('%s closes the consumer', (method) =>
-    inSimulation(async ({ consumer, warnings }) => {
-      const client = consumer()
-      const run = client.run('orders', nothing)
-      await run.ready
-      await client[method]()
-      await expect(run.done).resolves.toBeUndefined()
-      expect(warnings).toEqual([])
-    }),
-  )
-
-  sampledTests(2, [
-    ['run', ({ message }) => message, /no field message: a handler gets the message itself/],
-    ['run', ({ heartbeat }) => heartbeat, /heartbeats are automatic/],
-    ['run', ({ headers }) => headers.tenant, /use message\.header\("tenant"\)/],
-    ['work', (job) => job.data, /use message\.value/],
-    ['work', (job) => job.name, /a topic for each kind/],
-    ['work', (job) => job.attemptsMade, /second argument has id and number/],
-  ])('a field that %s lacks stays undefined, with a warning: %s', (method, read, remedy) =>
-    inSimulation(async ({ sim, producer, consumer, warnings }) => {
-      await producer.sendMany(orders, [ORDER, ORDER])
-      const seen = []
-      consumer()[method](orders, (message) => void seen.push(read(message)))
-      await sim.waitFor(() => seen.length === 2)
-      expect([seen, warnings]).toEqual([[undefined, undefined], only(remedy)])
-    }),
-  )
-
-  it('a batch handler that reads { batch } is told what it gets', () =>
-    inSimulation(async ({ send, consumer, warnings }) => {
-      await send(1)
-      await expect(consumer().runBatches(orders, ({ batch }) => batch.messages).done).rejects.toThrow(
-        'messages',
-      )
-      expect(warnings).toEqual(only(/gets no \{ batch \}, but the list of messages/))
     }))
 
   it('a header that is read as text warns only if it is not UTF-8', () =>
@@ -120,19 +61,9 @@ describe('a call of another library', () => {
       expect([read('text', 'none', 'missing'), warnings]).toEqual([['\uFFFD', null, undefined], []])
       expect([read('id'), warnings]).toEqual([['\uFFFD'], only(/header "id" is not UTF-8/)])
     }))
-
-  it('an application may add such a field to a message', () =>
-    inSimulation(async ({ producer, consumer, warnings }) => {
-      await producer.send(orders, ORDER)
-      const [message] = await Array.fromAsync(consumer().read(orders, ALL))
-      expect(['data' in message, 'message' in message]).toEqual([false, false])
-      expect(Object.assign(message, { data: 7 }).data).toBe(7)
-      expect(message.headers).toStrictEqual([{ key: 'tenant', value: Buffer.from('north') }])
-      expect(warnings).toEqual([])
-    }))
 })
 
-describe('a run or reader that never starts', () => {
+describe('a run that never starts', () => {
   const to = topic('results', { value: json() })
   sampledTests(2, [
     ['run', (c) => c.run(orders, nothing)],
@@ -150,23 +81,12 @@ describe('a run or reader that never starts', () => {
     }),
   )
 
-  sampledTests(1, [(c) => c.subscribe(orders), (c) => c.read(orders, ALL)])('%s names the loop', (open) =>
-    inSimulation(async ({ consumer, warnings }) => {
-      const client = consumer()
-      await open(client)
-      await client.close()
-      expect(warnings).toEqual(only(/a reader was awaited.*for await/))
-    }),
-  )
-
-  it('nothing warns of a run that is observed, aborted or started, or of a reader that is used', () =>
+  it('nothing warns of a run that is observed, aborted or started', () =>
     inSimulation(async ({ sim, consumer, warnings }) => {
       const [early, late] = [consumer(), consumer()]
       void early.run('a', nothing).done
       early.run('b', nothing, { signal: AbortSignal.abort() })
-      early.read(orders, ALL)
       await early.close()
-      await Array.fromAsync(await late.read(orders, ALL))
       const run = await late.run(orders, nothing)
       await sim.waitFor(() => run.partitions.length > 0)
       await sim.sleep(100)
@@ -289,38 +209,32 @@ describe('capacity that is never used', () => {
 
 describe('a copy of a message', () => {
   const audit = topic('audit', { value: string() })
-  const expectCopy = async ({ consumer, warnings }, value = 'new') => {
-    const [copy] = await Array.fromAsync(consumer().read(audit, ALL))
-    expect([copy.key, copy.value, copy.header('tenant')]).toEqual([null, value, undefined])
-    expect(warnings).toEqual(only(/key: message\.key, value, headers: message\.headers/))
-    return copy
-  }
+  const NAME_THEM = 'key: message.key, value, headers: message.headers'
   const withOrder = (test) =>
     inSimulation(
       async (rig) => {
         await rig.sim.createTopic('audit', { partitions: 1 })
         await rig.producer.send(orders, { ...ORDER, partition: 1 })
         const [message] = await Array.fromAsync(rig.consumer().read(orders, ALL))
-        const log = { debug() {}, info() {}, error() {}, warn: (_, text) => rig.warnings.push(text) }
-        await test(rig, message, log)
+        await test(rig, message)
       },
       { partitions: 2 },
     )
 
-  describe.each([undefined, api])('with tracing %#', (tracing) => {
-    sampledTests(2, [
-      [(p, m) => p.send('audit', { ...m, value: 'new' }), 'new'],
-      [(p, m) => p.send(audit, Object.assign({}, m, { value: 'new' })), 'new'],
-      [(p, { value, ...rest }) => p.send(audit, { ...rest, value: `${value}!` }), 'tea!'],
-      [(p, m) => p.sendMany('audit', [{ ...m, value: m.value }]), 'tea'],
-      [(p, m) => p.send('audit', { ...m, key: null, value: 'new' }), 'new'],
-    ])('is stored as it is given, with a warning: %s', (send, value) =>
-      withOrder(async (rig, message, log) => {
-        await send(rig.newProducer({ log, tracing }), message)
-        expect((await expectCopy(rig, value)).timestamp).not.toBe(ORDER.timestamp)
-      }),
-    )
-  })
+  it('cannot be made by structuredClone', () =>
+    withOrder(async (_, message) => expect(() => structuredClone(message)).toThrow('message.toJSON()')))
+
+  it.each([undefined, api])('is rejected with tracing %#', (tracing) =>
+    withOrder(async ({ sim, newProducer }, message) => {
+      const producer = newProducer({ tracing })
+      const { value, ...rest } = message
+      for (const copy of [{ ...message }, { ...rest, value }, { ...message, key: null, value: 'new' }]) {
+        await expect(producer.send(audit, copy)).rejects.toThrow(NAME_THEM)
+        await expect(producer.sendMany('audit', [copy])).rejects.toThrow(NAME_THEM)
+      }
+      expect(await sim.records('audit')).toEqual([])
+    }),
+  )
 
   sampledTests(1, [
     (c) => c.transform(orders, (message, output) => output.send(audit, { ...message, value: 'new' })),
@@ -331,21 +245,17 @@ describe('a copy of a message', () => {
           onRecord: (record, { output }) => output.send(audit, { ...record, value: 'new' }),
         }),
       ),
-  ])('warns in the output of %s', (start) =>
-    withOrder(async (rig) => {
-      const run = start(rig.consumer())
-      await rig.sim.waitFor(() => run.status().handled === 1)
-      await run.close()
-      await rig.sim.sleep(1000)
-      await expectCopy(rig)
-    }),
+  ])('is rejected in the output of %s', (start) =>
+    withOrder(({ consumer }) => expect(start(consumer()).done).rejects.toThrow(NAME_THEM)),
   )
 
-  it('keeps the fields that the application names, without a warning', () =>
-    withOrder(async ({ newProducer, consumer, warnings }, message, log) => {
-      await newProducer({ log }).send('audit', { ...message, key: null, value: 'new', headers: [] })
+  it('keeps the fields that the application names', () =>
+    withOrder(async ({ producer, consumer }, message) => {
+      const named = { ...message, key: null, value: 'new', headers: [] }
+      await expect(producer.send('audit', { ...named, partiton: 0 })).rejects.toThrow('did you mean partition?')
+      await producer.send('audit', named)
       const [copy] = await Array.fromAsync(consumer().read('audit', ALL))
-      expect([copy.key, copy.headers, warnings]).toEqual([null, [], []])
+      expect([copy.key, copy.headers]).toEqual([null, []])
     }))
 
   it("is not what a pipeline's own record is taken for", () =>
@@ -356,15 +266,14 @@ describe('a copy of a message', () => {
       expect(warnings).toEqual([])
     }))
 
-  it("warns as the result of a pipeline's map", () =>
-    withOrder(async ({ sim, consumer, warnings }) => {
+  it("is rejected as the result of a pipeline's map", () =>
+    withOrder(async ({ consumer }) => {
       const run = consumer().pipeline(
         stream(orders)
           .map((record) => ({ ...record, value: 'new' }))
           .to('audit'),
       )
-      await sim.waitFor(() => run.status().handled === 1)
-      expect(warnings).toEqual(only(/Return only the new value/))
+      await expect(run.done).rejects.toThrow('Return only the new value')
     }))
 })
 

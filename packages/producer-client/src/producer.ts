@@ -5,12 +5,12 @@
  */
 import { BufferPool } from '@millrace/base'
 import {
-  addForeignMethods,
   BaseCluster,
   CALL_OPTIONS,
   ClosedError,
   ConfigError,
   MessagingTracer,
+  rejectListener,
   warnOfUnknownOptions,
   withinScope,
 } from '@millrace/client'
@@ -39,18 +39,6 @@ import { type EncodedRecord, encodeForLater, type ProducedTopic, SendHandler } f
 const POOLED_BUFFER_FRACTION = 0.5
 
 let unnamedUserCount = 0
-
-/** Methods of kafkajs's and librdkafka's producers, BullMQ's queue and event emitters. */
-const FOREIGN_METHODS = {
-  disconnect(this: Producer): Promise<void> {
-    return Producer.disconnect(this)
-  },
-  'sendBatch addBulk': 'use sendMany(topic, [{ key, value }]), once for each topic',
-  add: 'use send(topic, { value }), or schedule(topic, { value }, { delayMs }) for a delayed job',
-  produce: 'use send(topic, { key, value })',
-  upsertJobScheduler: 'use schedule(topic, { value }, { cron, id })',
-  removeJobScheduler: 'use cancelScheduled(topic, id)',
-}
 
 /**
  * Sends records in batches. Connects on first use. With `enableIdempotence`, each record is stored once, however often
@@ -115,11 +103,6 @@ export class Producer {
       ])
       this.#onClosed = trackOpenProducer(this.#pipeline, identity, this.#cluster.warnings)
     }
-    addForeignMethods(Producer, {
-      name: 'Producer',
-      warningsOf: (producer) => producer.#cluster.warnings,
-      methods: FOREIGN_METHODS,
-    })
     this.#cluster.requestGuard?.guardAsyncMethods(this, Producer)
   }
 
@@ -141,6 +124,11 @@ export class Producer {
       producer.#scheduleHandler?.unreadCalls.clear()
       producer.#cluster.disconnect()
     }
+  }
+
+  /** @internal @unpublished */
+  on(): never {
+    return rejectListener('a Producer', 'each call rejects with its own error')
   }
 
   /** Bytes of records that are accepted and not acknowledged yet. */

@@ -83,6 +83,8 @@ export class SendHandler {
     options: CallOptions | undefined,
   ): Promise<RecordResult> {
     if (lacksTopicOrRecord(topic, record)) return Promise.reject(new ConfigError(SEND_USAGE))
+    if (typeof options === 'function')
+      return Promise.reject(new ConfigError('send never calls a callback: await the promise that it returns'))
     if (Array.isArray(record))
       return Promise.reject(
         new ConfigError('send takes one record: for a list, use sendMany(topic, records)'),
@@ -212,7 +214,7 @@ export class SendHandler {
     timestamp: number,
   ): ProducerBatch | WaitingRecord {
     this.requireOpen(pipeline)
-    checkRecordFields(this.#cluster.warnings, given.name, record)
+    checkRecordFields(given.name, record)
     const ids = SchemaIds.forTopic(this.#cluster, given)
     const topic = ids?.topic ?? given
     const { name } = topic
@@ -321,11 +323,6 @@ export class SendHandler {
     waiting: DeliverySink | null,
     options: CallOptions,
   ): Promise<RecordResult> {
-    if (typeof options === 'function')
-      this.#cluster.warnings.warn(
-        'send:callback',
-        'send never calls a callback: await the promise that it returns',
-      )
     const { deliveryTimeoutMs, maxBlockMs } = this.#options
     const timeoutMs = options.timeoutMs ?? deliveryTimeoutMs + maxBlockMs
     const scope = this.#cluster.scope({ timeoutMs, signal: options.signal })
@@ -358,7 +355,7 @@ export function encodeForLater(
   const ids = cluster && SchemaIds.forTopic(cluster, resolveTopic(topic))
   const typed = ids?.topic ?? resolveTopic(topic)
   const { name } = typed
-  if (cluster !== undefined) checkRecordFields(cluster.warnings, name, record)
+  checkRecordFields(name, record)
   const givenKey = record.key ?? null
   const check = validateRecord(typed, givenKey, record.value)
   const ownHeaders = record.headers ? encodeHeaders(record.headers, name) : undefined

@@ -1,6 +1,6 @@
-/** What users of kafkajs, BullMQ and event emitters type: it works, or the message names the right call. */
+/** What users of kafkajs, BullMQ and event emitters type: the message names the right call. */
 import { Admin } from '@millrace/client'
-import { afterEach, expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { json, Producer, topic } from '../src/index.ts'
 import { producerRig, storedValues } from './producer-rig.ts'
 
@@ -8,8 +8,6 @@ const messages = [{ value: 'a' }]
 const typed = topic('flights', { value: json() })
 const SEND_MANY = "sendMany('orders', [{ key, value }])"
 const NO_VALUE = 'send(topic, { value: data })'
-
-afterEach(() => vi.restoreAllMocks())
 
 it.each([
   ['send', [{ topic: 'flights', messages }], SEND_MANY],
@@ -22,15 +20,14 @@ it.each([
   ['sendMany', [{ topic: 'flights', messages }], SEND_MANY],
   ['sendMany', ['flights', messages[0]], SEND_MANY],
   ['sendMany', ['flights', ['text']], NO_VALUE],
-  ['sendBatch', [{ topicMessages: [] }], 'Producer has no method sendBatch: use sendMany'],
-  ['add', ['job name', {}], 'Producer has no method add: use send'],
+  ['send', ['flights', messages[0], () => undefined], 'await the promise'],
+  ['on', ['error', () => undefined], 'each call rejects with its own error'],
 ])('a producer rejects %s %j with advice', async (method, args, advice) => {
   const { producer } = await producerRig()
   await expect(async () => producer[method](...args)).rejects.toThrow(advice)
 })
 
 it.each([
-  ['fetchTopicMetadata', [], 'use describeTopics'],
   ['listOffsets', ['flights'], "[{ topic: 'orders', partition: 0, at: 'latest' }]"],
   ['listGroupOffsets', [{ groupId: 'billing' }], "takes a group's name"],
   ['deleteGroupOffsets', ['billing', 'flights'], 'takes a list'],
@@ -45,23 +42,26 @@ it.each([
   await expect(async () => admin[method](...args)).rejects.toThrow(advice)
 })
 
-it('disconnect stores the pending records, and closes the connections', async () => {
+it.each([
+  [{ haeders: {} }, 'a record has no option haeders: did you mean headers?'],
+  [{ offset: 5 }, 'a record has no option offset'],
+  [{ topic: 'other' }, 'a record has no option topic'],
+  [{ topic: 'a', offset: 5, haeders: {} }, 'a record has no option haeders'],
+])('a record with %j is rejected wherever it stands', async (fields, problem) => {
   const { cluster, producer } = await producerRig()
-  const admin = new Admin({ bootstrap: cluster.bootstrap, env: cluster.env })
-  await cluster.until(admin.connect())
-  void producer.send('flights', { value: 'a' })
-  await cluster.until(Promise.all([producer.disconnect(), admin.disconnect()]))
-  await cluster.advance(100)
-  expect([storedValues(cluster), cluster.connectionsOf(1)]).toEqual([['a'], 0])
+  const good = { value: 'a', unset: undefined, topic: 'flights', offset: 0 }
+  const records = [...Array.from({ length: 200 }, () => good), { value: 'b', ...fields }]
+  await expect(cluster.until(producer.sendMany('flights', records))).rejects.toThrow(problem)
+  await expect(producer.send('flights', records.at(-1))).rejects.toThrow(problem)
+  expect(storedValues(cluster)).not.toContain('b')
 })
 
-it('a listener or a callback causes a warning, because it is never called', async () => {
-  const log = { debug() {}, info() {}, warn: vi.fn(), error() {} }
-  const { cluster, producer } = await producerRig({ log })
-  expect(producer.on(producer.events.CONNECT, () => undefined)).toBe(producer)
-  expect(log.warn).toHaveBeenCalledWith({}, expect.stringContaining('onEvent'))
-  await cluster.until(producer.send('flights', { value: 'a' }, () => undefined))
-  expect(log.warn).toHaveBeenCalledWith({}, expect.stringContaining('await the promise'))
+it('disconnect, which NestJS needs, stores the pending records, and closes the connections', async () => {
+  const { cluster, producer } = await producerRig()
+  void producer.send('flights', { value: 'a' })
+  await cluster.until(Producer.disconnect(producer))
+  await cluster.advance(100)
+  expect([storedValues(cluster), cluster.connectionsOf(1)]).toEqual([['a'], 0])
 })
 
 it('a producer without options says which one it needs', () => {

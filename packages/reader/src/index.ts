@@ -43,8 +43,6 @@ export {
 } from './group/assigned-partition.ts'
 export { LoopWork } from './group/loop-work.ts'
 export type { CustomAssignors, MemberDriver, MemberObserver } from './group/member-driver.ts'
-export { defineForeignFields } from './foreign-fields.ts'
-export { StartReminder } from './start-reminder.ts'
 export { MessageBatch } from './message-batch.ts'
 export { Message, NULL_HEADER, type MessageHeader, type RawMessage } from './message.ts'
 export { WaitTimeout, connectWithRetries } from './wait-timeout.ts'

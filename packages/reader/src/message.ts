@@ -7,7 +7,6 @@ import type { Offset, TimestampMs } from '@millrace/base'
 import { isUtf8Of, rawTopic, SerdeError, warnProcess } from '@millrace/client'
 import type { Serde, Warnings } from '@millrace/client'
 import type { RecordView } from '@millrace/record'
-import { defineForeignFields } from './foreign-fields.ts'
 
 /** The topic, partition and serdes that all messages of one partition have in common. */
 export interface MessageSource<Key, Value> {
@@ -53,22 +52,7 @@ export function nullHeaderOf(record: MessageRecord): MessageHeader | undefined {
 
 const NOT_DECODED: unique symbol = Symbol('not decoded')
 
-/** The fields of kafkajs's `eachMessage` argument and of a BullMQ job. */
-const FOREIGN_FIELDS: ReadonlyMap<string | symbol, string> = new Map(
-  Object.entries({
-    'message batch': 'a handler gets the message itself, as in ({ key, value }) => …',
-    'heartbeat pause': 'heartbeats are automatic, and the run has pause()',
-    data: "use message.value, which topic('emails', { value: json() }) parses",
-    name: 'use a topic for each kind of job, or message.header(name)',
-    'id attemptsMade': "the handler's second argument has id and number",
-    'updateProgress log': 'send progress to another topic',
-    moveToDelayed: "the handler's second argument has postpone(delayMs)",
-  }).flatMap(([names, remedy]) => names.split(' ').map((name) => [name, remedy])),
-)
-
-/** Defining a getter for each header's name is slow, so only a client's first lists of headers get them. */
-const WATCHED_HEADER_LISTS_MAX = 1000
-const watchedHeaderLists = new WeakMap<object, number>()
+const NOT_CLONEABLE = Symbol('call message.toJSON() for a plain object, because a message')
 
 /** Key and value as they are stored. */
 export interface RawMessage {
@@ -83,18 +67,7 @@ export class Message<Key, Value, Name extends string = string> {
   #key: Key | typeof NOT_DECODED = NOT_DECODED
   #value: Value | typeof NOT_DECODED = NOT_DECODED
   /** @internal @unpublished */
-  readonly [MESSAGE_MARK]: string = 'message'
-
-  static {
-    // A getter would make `'data' in message` true. Only a read that has found no field reaches this proxy.
-    const get = (target: object, name: string | symbol, message: object): unknown => {
-      const remedy = FOREIGN_FIELDS.get(name)
-      if (remedy !== undefined && #source in message)
-        message.#warn(`a message has no field ${String(name)}: ${remedy}`)
-      return Reflect.get(target, name, message)
-    }
-    Object.setPrototypeOf(this.prototype, new Proxy({}, { get }))
-  }
+  readonly [MESSAGE_MARK]: symbol = NOT_CLONEABLE
 
   constructor(source: MessageSource<Key, Value>, record: MessageRecord) {
     this.#source = source
@@ -217,12 +190,10 @@ export class Message<Key, Value, Name extends string = string> {
 
   /** The record's headers, in the producer's order; keys may repeat. */
   get headers(): MessageHeader[] {
-    const headers = this.#record.headers.map(({ key, value }) => ({
+    return this.#record.headers.map(({ key, value }) => ({
       key,
       value: value === null ? null : asBuffer(value),
     }))
-    if (headers.length > 0) this.#watchForAccessByName(headers)
-    return headers
   }
 
   /** The value of the first header with this key, as text; undefined if there is none, null if its value is null. */
@@ -249,21 +220,6 @@ export class Message<Key, Value, Name extends string = string> {
   /** What `console.log` shows. */
   [Symbol.for('nodejs.util.inspect.custom')](): object {
     return this.#toPlainObject((field) => this[field])
-  }
-
-  /** In kafkajs, headers are an object. */
-  #watchForAccessByName(headers: MessageHeader[]): void {
-    const client = this.#source.warnings ?? Message
-    const count = watchedHeaderLists.get(client) ?? 0
-    if (count >= WATCHED_HEADER_LISTS_MAX) return
-    watchedHeaderLists.set(client, count + 1)
-    // A name that begins with a digit could be an index.
-    const names = headers.map(({ key }) => key).filter((key) => /^\D/.test(key) && !(key in headers))
-    defineForeignFields(
-      headers,
-      names.map((name) => [name, `message.header(${JSON.stringify(name)})`]),
-      (_headers, _name, call) => this.#warn(`message.headers is a list of { key, value }: use ${call}`),
-    )
   }
 
   #warn(text: string): void {

@@ -1,11 +1,11 @@
 /** Reads whole topics or assigned partitions. It prefetches only while the application is iterating. */
 import { ZERO_UUID } from '@millrace/base'
 import {
-  addForeignMethods,
   abortable,
   ClosedError,
   ConfigError,
   partitionName,
+  rejectListener,
   warnOfUnknownOptions,
 } from '@millrace/client'
 import type { Cluster, TopicPartition } from '@millrace/client'
@@ -24,7 +24,6 @@ import { FetchStatus } from './fetch/fetch-status.ts'
 import { Fetcher } from './fetch/fetcher.ts'
 import { PartitionCursor } from './fetch/partition-cursor.ts'
 import { PrefetchQueue } from './fetch/prefetch-queue.ts'
-import { defineForeignFields } from './foreign-fields.ts'
 import type { MessageBatch } from './message-batch.ts'
 import type { Message, MessageSource } from './message.ts'
 import type { PartitionStart, ReaderControls } from './partition-source.ts'
@@ -34,7 +33,6 @@ import { monotonicToWallMs } from './reader-status.ts'
 import type { ReaderStatus } from './reader-status.ts'
 import type { PartitionOffset } from './start-offsets.ts'
 import { requirePartitionRefs } from './partition-refs.ts'
-import { StartReminder } from './start-reminder.ts'
 import type { ReaderPlan } from './read-plan.ts'
 import { oncePerMicrotask } from './once-per-microtask.ts'
 import { PartitionFinder } from './partition-finder.ts'
@@ -93,7 +91,6 @@ export class Reader<
   readonly #schemas: SchemaWaits<Key, Value>
   readonly #delivery: Delivery<Key, Value>
   readonly #inProgress: InProgressMessages
-  readonly #reminder: StartReminder
   readonly #onAbort = (): void => this.#delivery.wake()
   #starting: Promise<void> | null = null
   readonly #closing = new AbortController()
@@ -105,10 +102,8 @@ export class Reader<
   /** @internal Use `Consumer.read` or `Consumer.assign`. @unpublished */
   constructor(plan: ReaderPlan<Key, Value>, { cluster, options, lane, spans, onClosed }: ReaderContext) {
     const { source } = plan
-    Reader.addForeignMembers(Reader, (reader) => reader)
     this.#cluster = cluster
     this.#plan = plan
-    this.#reminder = new StartReminder(cluster)
     this.#spans = spans
     this.#onClosed = onClosed
     this.#finder = new PartitionFinder(cluster, plan, this.#cursors)
@@ -173,22 +168,9 @@ export class Reader<
     source?.attach(this.#createControls())
   }
 
-  /** @internal Handles the habits of kafkajs, whose `subscribe` is awaited, and of event emitters. @unpublished */
-  static addForeignMembers<Target extends { close(): Promise<void> }>(
-    type: { readonly prototype: Target },
-    readerOf: (target: Target) => Reader<unknown, unknown, unknown, unknown>,
-  ): void {
-    const { prototype } = type
-    if ('then' in prototype) return
-    const insteadOfEvents =
-      'iterate over it, as in for await (const message of reader), or use consumer.run(topic, handler)'
-    const warningsOf = (target: Target) => readerOf(target).#cluster.warnings
-    addForeignMethods(type, { name: 'a reader', warningsOf, insteadOfEvents })
-    // `await` looks for a method `then`.
-    defineForeignFields(prototype, [['then', insteadOfEvents]], (target, _, remedy) => {
-      if (target !== prototype)
-        readerOf(target).#reminder.arm(`a reader was awaited, which reads nothing: ${remedy}`)
-    })
+  /** @internal @unpublished */
+  on(): never {
+    return rejectListener('a reader', 'iterate over it, as in for await (const message of reader), and the loop throws its errors')
   }
 
   /**
@@ -232,7 +214,6 @@ export class Reader<
   }
 
   async #connect(): Promise<void> {
-    this.#reminder.cancel()
     this.#requireOpen()
     this.#starting ??= this.#start().finally(() => (this.#starting = null))
     await abortable(this.#starting, this.#closing.signal)
@@ -364,7 +345,6 @@ export class Reader<
   /** Ends iteration and drops what was fetched ahead. */
   close(): Promise<void> {
     if (this.#isClosed) return Promise.resolve()
-    this.#reminder.onClosed()
     this.#closing.abort(new ClosedError('reader'))
     this.#plan.signal?.removeEventListener('abort', this.#onAbort)
     const stopped = this.#fetcher.stop()
@@ -406,7 +386,6 @@ export class Reader<
   }
 
   #createIterationHooks(): IterationHooks {
-    this.#reminder.cancel()
     const loop = this.#inProgress.openLoop()
     return {
       loop,
@@ -555,7 +534,7 @@ export class Reader<
   }
 
   #setPaused(partitions: readonly PartitionRef[] | undefined, isPaused: boolean): void {
-    const refs = partitions && requirePartitionRefs(partitions, this.#cluster.warnings)
+    const refs = partitions && requirePartitionRefs(partitions)
     this.#cursors.setPaused(
       refs?.map((ref) => this.#resolvePartition(ref)),
       isPaused,

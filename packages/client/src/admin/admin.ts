@@ -33,7 +33,6 @@ import { alterOffsetsOfGroup, deleteOffsetsOfGroup, listOffsetsOfGroup } from '.
 import type { GroupOffsetOptions } from './group-offsets.ts'
 import { deleteGroups, findPendingOffsets, listGroups, removeGroupMembers } from './group-operations.ts'
 import type { CommittedOffset, GroupListing } from './group-operations.ts'
-import { addKafkajsMethods } from './kafkajs-methods.ts'
 import type { OffsetTarget } from './offset-target.ts'
 import { addVoter, describeQuorum, removeVoter } from './quorum-operations.ts'
 import type { NewVoter, QuorumDescription, VoterKey } from './quorum-operations.ts'
@@ -85,7 +84,6 @@ export class Admin {
   constructor(options: ClientOptions) {
     this.#cluster = new Cluster({ ...options, allowAutoTopicCreation: false })
     warnOfUnknownOptions(this.#cluster.warnings, 'Admin', options, CLIENT_OPTION_NAMES)
-    addKafkajsMethods(Admin, (admin) => admin.#cluster)
     this.#cluster.requestGuard?.guardAsyncMethods(this, Admin)
   }
 
@@ -297,7 +295,7 @@ export class Admin {
 
   /**
    * Sets a group's committed offsets. The group must have no members. The offsets −1 and −2, which kafkajs commits,
-   * leave the group without an offset. They cause a warning unless you pass `allowNegative`.
+   * leave the group without an offset. They are rejected unless you pass `allowNegative`.
    * The option `metadata` is stored with each offset; it is empty by default.
    *
    * Each offset gets its leader epoch, so that consumers notice a later loss of records (KIP-320). It is stored without

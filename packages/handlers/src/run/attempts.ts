@@ -3,7 +3,7 @@ import type { ClientEnv, TimerId } from '@millrace/base'
 import { partitionName, schemaWaits, TimeoutError } from '@millrace/client'
 import type { Warnings } from '@millrace/client'
 import type { PartitionQueue, Task } from '@millrace/member'
-import { CallerContext, defineForeignFields } from '@millrace/reader'
+import { CallerContext } from '@millrace/reader'
 import type { ProcessSpans } from '@millrace/reader'
 import type { MessageJob } from './message-job.ts'
 import { isRegistryOutage } from './registry-outage.ts'
@@ -71,7 +71,6 @@ export class Attempts {
   readonly #context = new CallerContext()
   readonly #schemaWaits = schemaWaits()
   readonly #running: TrackedAttempt[] = []
-  #hasListedMessages = false
 
   constructor(options: AttemptsOptions) {
     this.#options = options
@@ -152,20 +151,10 @@ export class Attempts {
   #callInSpan(jobs: readonly MessageJob[], attempt: RunningAttempt): unknown {
     const job = jobs[0]!
     const { handler, isBatch } = job.kind.route
-    const input = isBatch ? this.#listMessages(jobs) : job.message
+    const input = isBatch ? jobs.map(messageOfJob) : job.message
     const call = (): unknown =>
       isBatch ? handler(input as never, attempt as never) : job.callHandler(attempt)
     return this.#options.spans === null ? call() : this.#options.spans.runInSpan(input, call)
-  }
-
-  /** The run's first list tells a handler that was written for kafkajs's `eachBatch` what it gets instead. */
-  #listMessages(jobs: readonly MessageJob[]): MessageJob['message'][] {
-    const messages = jobs.map(messageOfJob)
-    if (this.#hasListedMessages) return messages
-    this.#hasListedMessages = true
-    const text = 'a handler of runBatches gets no { batch }, but the list of messages, as in (messages) => …'
-    defineForeignFields(messages, [['batch', text]], () => this.#options.warnings.warn('run:batch', text))
-    return messages
   }
 
   #awaitResult(running: TrackedAttempt, result: unknown): void {

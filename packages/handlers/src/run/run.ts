@@ -1,18 +1,19 @@
 /** What `Consumer.run`, `work` and `transform` return: a group member that passes its messages to a handler, from its start until it is closed. */
 import {
-  addForeignMethods,
   CALL_OPTIONS,
   ClosedError,
   ConfigError,
+  rejectListener,
   warnOfUnknownOptions,
 } from '@millrace/client'
 import type { Cluster, TopicPartition } from '@millrace/client'
 import type { GroupMember, GroupReaderStatus, WaitTimeout } from '@millrace/reader'
-import { connectWithRetries, StartReminder } from '@millrace/reader'
+import { connectWithRetries } from '@millrace/reader'
 import type { RunSubscription, RunTopics } from './run-topics.ts'
 import type { BrakeStatus } from './run-throttle.ts'
 import { RunWork } from './run-work.ts'
 import type { RunWorkOptions } from './run-work.ts'
+import { StartReminder } from './start-reminder.ts'
 import type { QueryOptions, QueryResult, StateStatus, Store } from './state-access.ts'
 import type { WatermarkStatus, WindowQueryOptions, WindowResult } from './state-access.ts'
 
@@ -92,14 +93,6 @@ export class Run implements AsyncDisposable {
 
   /** @internal Use `Consumer.run`. @unpublished */
   constructor(plan: RunPlan) {
-    addForeignMethods(Run, {
-      name: 'a run',
-      warningsOf: (run) => run.#cluster.warnings,
-      insteadOfEvents:
-        "run.done rejects if the run fails, and run.ready resolves when it has started. onClientEvent('handler-error', listener) reports each failed attempt",
-      ignored: { 'catch finally': 'run.done rejects if the run fails' },
-      methods: { 'run waitUntilReady': 'it starts at once, so await run.ready or run.done' },
-    })
     this.#plan = plan
     this.#cluster = plan.cluster
     this.#topics = plan.topics
@@ -220,9 +213,8 @@ export class Run implements AsyncDisposable {
    * A worker leaves the jobs that are not running to other workers. */
   pause(): void {
     if (Array.isArray(arguments[0]))
-      this.#cluster.warnings.warn(
-        'run:pause',
-        'run.pause takes no topics, and pauses the whole run. Start a run for each topic, or use subscribe, whose pause takes partitions',
+      throw new ConfigError(
+        'run.pause takes no topics, because it pauses the whole run. Start a run for each topic, or use subscribe, whose pause takes partitions',
       )
     this.#work.setPaused(true)
   }
@@ -244,6 +236,11 @@ export class Run implements AsyncDisposable {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close()
+  }
+
+  /** @internal @unpublished */
+  on(): never {
+    return rejectListener('a run', 'run.done rejects if the run fails, and run.ready resolves when it has started')
   }
 
   /** @internal Whether the caller is inside a rebalance callback. Awaiting the close there would deadlock. */

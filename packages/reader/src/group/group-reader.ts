@@ -5,7 +5,7 @@ import type { Position } from '../position.ts'
 import type { MessageBatch } from '../message-batch.ts'
 import type { Message } from '../message.ts'
 import type { GroupReaderStatus } from '../reader-status.ts'
-import { Reader } from '../reader.ts'
+import type { Reader } from '../reader.ts'
 import type { Sink, SinkFactory } from '../stream/open-sink.ts'
 import type { PipeOptions } from '../stream/stream-pipe.ts'
 import type { GroupMember } from './group-member.ts'
@@ -45,10 +45,14 @@ export class GroupReader<
 
   /** @internal Use `Consumer.subscribe`. @unpublished */
   constructor(member: GroupMember, loops: LoopWork) {
-    Reader.addForeignMembers(GroupReader, (reader) => reader.#reader)
     this.#reader = member.reader as Reader<Key, Value, Item, Batch>
     this.#member = member
     this.#loops = loops
+  }
+
+  /** @internal @unpublished */
+  on(): never {
+    return this.#reader.on()
   }
 
   /** The partitions currently assigned to this member. */

@@ -95,7 +95,7 @@ export class ConcurrentMapStep extends SortStep {
       if (call !== undefined) list.shift()
       const value = await running
       this.#startWaiting(context.task, list)
-      return await this.forward(context, withResult(context, record, value))
+      return await this.forward(context, withResult(record, value))
     })
   }
 

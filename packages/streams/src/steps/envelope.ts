@@ -8,6 +8,7 @@ import type { MessageHeader } from '@millrace/reader'
 import type { StreamRecord } from '../pipeline-options.ts'
 
 const UNCHANGED: unique symbol = Symbol('unchanged')
+const NOT_CLONEABLE = Symbol('clone record.value instead, because the record of a step')
 
 export class Envelope implements StreamRecord<unknown, unknown> {
   /** Supplies the key and the headers, and the value until a step replaces it. */
@@ -26,7 +27,7 @@ export class Envelope implements StreamRecord<unknown, unknown> {
   series: string | null = null
   /** Whether this step or an earlier one has decoded the message's value. */
   isValid = false
-  readonly [MESSAGE_MARK]: string = 'stream record'
+  readonly [MESSAGE_MARK]: symbol = NOT_CLONEABLE
   #value: unknown = UNCHANGED
 
   constructor(message: AnyMessage, stateKey: string | null, time: number, watermarkMs: number) {

@@ -104,7 +104,7 @@ export class KeyedStep extends Step {
   /** Passes the values that a handler call has emitted to the next step. */
   emit(context: StepContext, cause: Envelope, { id, emitted }: HandlerCall): unknown {
     return eachInOrder(emitted ?? [], (value, index) => {
-      const result = withResult(context, cause, value, `${id}#${index}`)
+      const result = withResult(cause, value, `${id}#${index}`)
       if (cause.stateKey !== null) result.series = this.seriesOf(cause.stateKey)
       return this.forward(context, result)
     })

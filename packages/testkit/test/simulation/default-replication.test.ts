@@ -21,7 +21,7 @@ it('topics that are created on one broker gain replicas, and then need two of th
     await producer.send('orders', { value: 'a' })
     const run = consumer.run('orders', () => {}, { retry: { attempts: 1 }, onFailure: 'dead-letter' })
     await run.ready
-    await run.stop()
+    await run.close()
     expect(await minimumOf(admin, 'orders')).toBe('1')
 
     await Promise.all([sim.restart(2), sim.restart(3)])

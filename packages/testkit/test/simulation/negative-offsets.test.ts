@@ -2,7 +2,7 @@
 import { Admin } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { simulate } from '../../src/index.ts'
 
 const first = { topic: 'orders', partition: 0 }
@@ -30,24 +30,17 @@ it('a reader refuses the offset of a time after the last record', async () => {
   })
 })
 
-it.each([
-  [-1, true, 0],
-  [-2, true, 0],
-  [-1, false, 1],
-  [-2, false, 1],
-])(
-  'the offset %i with allowNegative: %s is stored, with %i warnings',
-  async (offset, allowNegative, count) => {
-    await simulate({ seed: 1, brokers: 1 }, async (sim) => {
-      await sim.createTopic('orders')
-      const log = { debug() {}, info() {}, warn: vi.fn<() => void>(), error() {} }
-      await using admin = new Admin({ bootstrap: sim.bootstrap, log })
-      await admin.alterGroupOffsets('billing', [{ ...first, offset }], { allowNegative })
-      expect(await admin.listGroupOffsets('billing', { includeNegative: true })).toMatchObject([{ offset }])
-      expect(log.warn).toHaveBeenCalledTimes(count)
-    })
-  },
-)
+it.each([-1, -2])('the offset %i is stored only with allowNegative', (offset) =>
+  simulate({ seed: 1, brokers: 1 }, async (sim) => {
+    await sim.createTopic('orders')
+    await using admin = new Admin({ bootstrap: sim.bootstrap })
+    const alter = (options?) => admin.alterGroupOffsets('billing', [{ ...first, offset }], options)
+    const list = () => admin.listGroupOffsets('billing', { includeNegative: true })
+    await expect(alter()).rejects.toThrow("use the offset at 'latest'")
+    expect(await list()).toEqual([])
+    await alter({ allowNegative: true })
+    expect(await list()).toMatchObject([{ offset }])
+  }))
 
 it('a lookup takes a fraction of a millisecond, and refuses a time that no record can have', () =>
   simulate({ seed: 1, brokers: 1 }, async (sim) => {

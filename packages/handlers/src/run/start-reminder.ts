@@ -1,8 +1,8 @@
-/** Warns if a run or reader ends before it has started, because it is closed or because the program calls `process.exit`. */
+/** Warns if a run ends before it has started, because it is closed or because the program calls `process.exit`. */
 import { silentLog } from '@millrace/base/node'
 import type { Cluster } from '@millrace/client'
 
-/** Limits the memory for readers that the application has dropped. */
+/** Limits the memory for runs that never start. */
 const PENDING_MAX = 100
 
 export class StartReminder {
