@@ -21,7 +21,7 @@ interface OptionWarnings {
  * Our options, each with the names that kafkajs, BullMQ, Java's clients and other functions of ours have for it. The first entry that
  * begins with an option of the function is suggested. Names that differ only by a unit or a few letters need no entry.
  */
-type OtherNames = Readonly<Record<string, string>>
+export type OtherNames = Readonly<Record<string, string>>
 
 /** Only the names that a producer needs, or that several packages share, because this table is in every producer's bundle. */
 const OTHER_NAMES: OtherNames = {
@@ -84,9 +84,17 @@ export function describeUnknownOption<Options>(
   known: KnownOptions<NoInfer<Options>>,
 ): string | null {
   const [option] = findUnknown(options, known)
-  if (option === undefined) return null
-  const names = namesOf(known)
-  return `${what} has no option ${option}: ${suggest(option, names).hint ?? `it has ${names.join(', ')}`}`
+  return option === undefined ? null : describeUnknownName(what, option, namesOf(known))
+}
+
+/** @param otherNames further entries for `OTHER_NAMES` */
+export function describeUnknownName(
+  what: string,
+  option: string,
+  known: readonly string[],
+  otherNames?: OtherNames,
+): string {
+  return `${what} has no option ${option}: ${suggest(option, known, otherNames).hint ?? `it has ${known.join(', ')}`}`
 }
 
 function findUnknown(options: unknown, known: object): string[] {

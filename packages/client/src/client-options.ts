@@ -1,7 +1,26 @@
 /** The options that all clients share: addresses, security, timeouts and retries. */
-import { assert, describeUnknownOption } from '@millrace/base'
-import type { ClientEnv, KnownOptions, TlsOptions } from '@millrace/base'
+import {
+  anything,
+  applyDefaults,
+  assert,
+  callback,
+  describeUnknownOption,
+  int,
+  INT_MAX,
+  oneOf,
+  text,
+} from '@millrace/base'
+import type {
+  AnyOptionTable,
+  ClientEnv,
+  ForeignNames,
+  KnownOptions,
+  OptionTable,
+  OptionValues,
+  TlsOptions,
+} from '@millrace/base'
 import type { FindBrokers } from './bootstrap.ts'
+import { checkOptions } from './check-options.ts'
 import type { Dial, Wire } from './cluster/link.ts'
 import type { ConnectionSharing } from './cluster/connection-sharing.ts'
 import { ConfigError } from './errors.ts'
@@ -75,59 +94,59 @@ export interface ClientOptions {
   readonly sharing?: ConnectionSharing | undefined
 }
 
+export const CLIENT_OPTIONS = {
+  bootstrap: anything(),
+  findBrokers: callback(),
+  tls: anything(),
+  ssl: anything(),
+  sasl: anything(),
+  clientId: text('millrace'),
+  wire: oneOf(['auto', 'native', 'kafka'], 'auto'),
+  connectTimeoutMs: int(1, INT_MAX, 10_000),
+  requestTimeoutMs: int(1, INT_MAX, 30_000),
+  apiTimeoutMs: int(1, INT_MAX, 60_000),
+  unknownTopicTimeoutMs: int(1, INT_MAX, 5_000),
+  noControllerTimeoutMs: int(1, INT_MAX, INT_MAX),
+  noBrokerTimeoutMs: int(1, INT_MAX, 5_000),
+  retryBackoffMs: int(0, INT_MAX, 50),
+  retryBackoffMaxMs: int(0, INT_MAX, 1_000),
+  retryPause: callback(),
+  reconnectBackoffMs: int(0, INT_MAX, 50),
+  reconnectBackoffMaxMs: int(0, INT_MAX, 1_000),
+  metadataMaxAgeMs: int(1, INT_MAX, 300_000),
+  log: anything(),
+  onEvent: callback(),
+  env: anything(),
+  dial: callback(),
+  sharing: anything(),
+} satisfies OptionTable<ClientOptions>
+
 /** `ClientOptions` with the defaults filled in. Secrets are left out, because applications may print a client. */
-export type ResolvedClientOptions = {
-  readonly [
-    Key in Exclude<
-      keyof ClientOptions,
-      | 'bootstrap'
-      | 'env'
-      | 'dial'
-      | 'sharing'
-      | 'tls'
-      | 'ssl'
-      | 'sasl'
-      | 'log'
-      | 'findBrokers'
-      | 'retryPause'
-      | 'onEvent'
-    >
-  ]-?: NonNullable<ClientOptions[Key]>
+export type ResolvedClientOptions = OptionValues<typeof CLIENT_OPTIONS, ClientOptions>
+
+export const CLIENT_OPTION_NAMES: readonly string[] = Object.keys(CLIENT_OPTIONS)
+
+/**
+ * The options of `Producer` and `Consumer`. Every client accepts them, so that clients can share one options object. They are
+ * repeated here because no client's bundle has the other's table; test/tidy/option-bounds.test.ts compares them.
+ */
+const SHARED_NAMES = (
+  'tracing acks enableIdempotence lingerMs batchBytes batchBytesMax bufferBytes maxBlockMs waitingRecordsMax requestBytesMax ' +
+  'inFlightMax deliveryTimeoutMs compression partitioner allowAutoTopicCreation transactionalId transactionTimeoutMs ' +
+  'minBytes maxWaitMs isBackground maxBytes partitionMaxBytes prefetchBytes offsetReset isolationLevel rack checkCrc ' +
+  'decompressedBytesMax scheduler group groupProtocol serverAssignor groupInstanceId sessionTimeoutMs heartbeatIntervalMs ' +
+  'maxPollIntervalMs assignors commitIntervalMs autoCommit'
+).split(' ')
+
+/** `checkOptions` for the constructor of a client, which ignores the options of the other clients. */
+export function checkClientOptions(
+  what: string,
+  table: AnyOptionTable,
+  options: unknown,
+  otherNames?: ForeignNames['otherNames'],
+): void {
+  checkOptions(what, table, options, { otherNames, ignored: SHARED_NAMES })
 }
-
-const DURATION_MAX_MS = 2 ** 31 - 1
-
-const DEFAULTS: ResolvedClientOptions = {
-  clientId: 'millrace',
-  wire: 'auto',
-  connectTimeoutMs: 10_000,
-  requestTimeoutMs: 30_000,
-  apiTimeoutMs: 60_000,
-  unknownTopicTimeoutMs: 5_000,
-  noControllerTimeoutMs: DURATION_MAX_MS,
-  noBrokerTimeoutMs: 5_000,
-  retryBackoffMs: 50,
-  retryBackoffMaxMs: 1_000,
-  reconnectBackoffMs: 50,
-  reconnectBackoffMaxMs: 1_000,
-  metadataMaxAgeMs: 300_000,
-}
-
-/** The options that every client knows, for warnings about unknown ones. */
-export const CLIENT_OPTION_NAMES: readonly string[] = Object.keys({
-  bootstrap: true,
-  tls: true,
-  ssl: true,
-  sasl: true,
-  log: true,
-  findBrokers: true,
-  retryPause: true,
-  onEvent: true,
-  env: true,
-  dial: true,
-  sharing: true,
-  ...DEFAULTS,
-} satisfies Record<keyof ClientOptions, unknown>)
 
 /**
  * The fraction of the request timeout that the broker may use, so that its response arrives before the client times
@@ -142,18 +161,9 @@ export function brokerTimeoutMs(requestTimeoutMs: number): number {
 
 /** @throws ConfigError naming the option and its bounds */
 export function resolveClientOptions(options: ClientOptions): ResolvedClientOptions {
-  const resolved = withDefaults(DEFAULTS, options)
-  for (const [name, value] of Object.entries(resolved)) {
-    if (name.endsWith('Ms'))
-      requireBetween(name, value as number, name.includes('Backoff') ? 0 : 1, DURATION_MAX_MS)
-  }
-  for (const name of ['findBrokers', 'retryPause', 'onEvent'] as const) {
-    if (options[name] !== undefined && typeof options[name] !== 'function')
-      throw new ConfigError(`${name} must be a function`)
-  }
-  if (!['auto', 'native', 'kafka'].includes(resolved.wire)) {
-    throw new ConfigError(`wire must be 'auto', 'native' or 'kafka', not ${JSON.stringify(resolved.wire)}`)
-  }
+  const resolved = applyDefaults(CLIENT_OPTIONS, options)
+  const { findBrokers, retryPause, onEvent } = options
+  checkOptions('Cluster', CLIENT_OPTIONS, { ...resolved, findBrokers, retryPause, onEvent })
   return resolved
 }
 

@@ -77,11 +77,14 @@ export type { FindBrokers } from './bootstrap.ts'
 export { createConnectionSharing, identifyUser } from './cluster/shared-connections.ts'
 export {
   brokerTimeoutMs,
+  checkClientOptions,
   CLIENT_OPTION_NAMES,
+  CLIENT_OPTIONS,
   rejectUnknownOptions,
   requireBetween,
   withDefaults,
 } from './client-options.ts'
+export { checkOptions, resolveOptions } from './check-options.ts'
 export type { ClientOptions, ResolvedClientOptions } from './client-options.ts'
 export type { TlsMaterial, TlsOptions } from '@millrace/credentials'
 export { partitionName } from './cluster/topic-partition.ts'

@@ -1,5 +1,5 @@
 /** The limits of one application call: its deadline and its abort signal. */
-import type { ClientEnv } from '@millrace/base'
+import { abortSignal, type ClientEnv, custom, type OptionTable } from '@millrace/base'
 
 /** The options that every asynchronous client call accepts. */
 export interface CallOptions {
@@ -9,8 +9,14 @@ export interface CallOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-/** The names in `CallOptions`, for `warnOfUnknownOptions`. */
-export const CALL_OPTIONS: Readonly<Record<keyof CallOptions, true>> = { timeoutMs: true, signal: true }
+export const CALL_OPTIONS = {
+  // Callers pass what is left of a deadline, which may be a fraction or already over, and `Infinity`.
+  timeoutMs: custom<number>(
+    'a number of milliseconds',
+    (value) => typeof value === 'number' && !Number.isNaN(value),
+  ),
+  signal: abortSignal(),
+} satisfies OptionTable<CallOptions>
 
 /** `CallOptions` with the timeout converted to a deadline on the monotonic clock. */
 export interface CallScope {
