@@ -1,28 +1,8 @@
 /** Owns a consumer's connections and options, and opens and closes the readers, group members and runs that share them. */
-import { jobRetryTopic, type KnownOptions, retryGroup } from '@millrace/base'
-import {
-  ClosedError,
-  Cluster,
-  ConfigError,
-  createConnectionSharing,
-  MessagingTracer,
-  warnOfUnknownOptions,
-} from '@millrace/client'
+import { jobRetryTopic, retryGroup } from '@millrace/base'
+import { ClosedError, Cluster, ConfigError, createConnectionSharing, MessagingTracer } from '@millrace/client'
 import type { ClientOptions } from '@millrace/client'
-import {
-  CONSUMER_OPTION_NAMES,
-  GROUP_OPTION_NAMES,
-  GroupMember,
-  LoopWork,
-  parseGroupStart,
-  WaitTimeout,
-  createReadPlan,
-  ProcessSpans,
-  Reader,
-  resolveConsumerOptions,
-  resolveGroupOptions,
-  type ReaderPlan,
-} from '@millrace/reader'
+import { GroupMember, LoopWork, parseGroupStart, WaitTimeout, createReadPlan, ProcessSpans, Reader, resolveConsumerOptions, resolveGroupOptions, type ReaderPlan } from '@millrace/reader'
 import type {
   ConsumedTopic,
   ConsumerOptions,
@@ -64,20 +44,6 @@ const STATE_RESTORE_OPTIONS = {
   prefetchBytes: 2 * 1024 * 1024,
 } as const
 
-/** Other libraries' names for our options, for the warning about an unknown one. */
-const OTHER_NAMES = {
-  group: 'groupId',
-  maxWaitMs: 'maxWaitTimeInMs fetchMaxWaitMs',
-  partitionMaxBytes: 'maxBytesPerPartition maxPartitionFetchBytes',
-  maxPollIntervalMs: 'rebalanceTimeout',
-  isolationLevel: 'readUncommitted',
-  assignors: 'partitionAssigners partitionAssignmentStrategy',
-  autoCommit: 'enableAutoCommit',
-  commitIntervalMs: 'autoCommitInterval autoCommitIntervalMs',
-  offsetReset: 'autoOffsetReset',
-  "from: 'earliest'": 'fromBeginning autoOffsetReset offsetReset',
-}
-
 export class ConsumerCore {
   readonly cluster: Cluster
   readonly #options: ResolvedConsumerOptions
@@ -112,7 +78,6 @@ export class ConsumerCore {
     this.cluster = new Cluster({ ...options, kind: 'consumer', allowAutoTopicCreation: false })
     this.#clientOptions = options
     this.#apiTimeoutMs = options.apiTimeoutMs
-    this.checkOptionNames('Consumer', options, [...CONSUMER_OPTION_NAMES, ...GROUP_OPTION_NAMES])
     this.schedulers = new Schedulers(this.cluster, options, (own) => new ConsumerCore(own))
     const tracer = MessagingTracer.of(options, this.cluster.options.clientId)
     this.spans = tracer && new ProcessSpans(tracer, options.group)
@@ -193,7 +158,7 @@ export class ConsumerCore {
     const { route, group } =
       method === 'scheduler'
         ? planScheduler(topics as string, options as SchedulerOptions, given, cluster)
-        : planRun({ method, topics, handler, options }, given, cluster)
+        : planRun({ method, topics, handler, options }, given)
     requireCompatibleRuns(route, [...this.#runs.values()])
     if (this.closing.signal.aborted) throw new ClosedError('consumer')
     if (route.isTransform && this.#options.isolationLevel !== 'read_committed') {
@@ -313,10 +278,6 @@ export class ConsumerCore {
 
   createWaitTimeout(isEndless: boolean): WaitTimeout {
     return new WaitTimeout(this.#apiTimeoutMs ?? (isEndless ? Infinity : this.cluster.options.apiTimeoutMs))
-  }
-
-  checkOptionNames<Options>(what: string, options: Options, known: KnownOptions<NoInfer<Options>>): void {
-    warnOfUnknownOptions(this.cluster.warnings, what, options, known, OTHER_NAMES)
   }
 
   /** Opens a reader for a table or state store. These update in the background, where nobody could handle a timeout. */

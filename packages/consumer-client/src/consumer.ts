@@ -1,23 +1,7 @@
 /** The `Consumer` class: the public methods, with their types and docs. */
-import { CALL_OPTIONS, ClosedError, ConfigError, rawTopic, rejectListener } from '@millrace/client'
+import { CALL_OPTIONS, checkOptions, ClosedError, ConfigError, rawTopic, rejectListener } from '@millrace/client'
 import type { CallOptions, SkipOverloadIf, TopicName, TopicPattern, TypedPattern } from '@millrace/client'
-import {
-  commitModeOf,
-  FEED_HOST,
-  GroupReader,
-  LoopWork,
-  newCursor,
-  createReadPlan,
-  parsePosition,
-  parseUntil,
-  READ_OPTION_NAMES,
-  Reader,
-  requireSubscribeOptions,
-  checkUnfinishedOption,
-  SUBSCRIBE_OPTION_NAMES,
-  parseSubscription,
-  shouldWaitForTopics,
-} from '@millrace/reader'
+import { ASSIGN_OPTIONS, ASSIGNMENT_OPTIONS, commitModeOf, createReadPlan, FEED_HOST, GroupReader, LoopWork, newCursor, OTHER_CONSUMER_NAMES, parsePosition, parseSubscription, parseUntil, READ_OPTIONS, Reader, shouldWaitForTopics, SUBSCRIBE_OPTIONS } from '@millrace/reader'
 import type {
   Assignment,
   BatchOf,
@@ -58,7 +42,7 @@ import { ConsumerCore } from './consumer-core.ts'
 import { createFeedHost } from './feed-host.ts'
 import { Jobs, type JobsOptions } from './jobs.ts'
 import type { RunSchedulerOptions } from './schedulers.ts'
-import { Table } from './table.ts'
+import { Table, TABLE_OPTIONS } from './table.ts'
 import type { TableOptions, TableTopic } from './table.ts'
 
 type TypedTopics<Key, Value> = ConsumedTopic<Key, Value> | TypedPattern<Key, Value>
@@ -74,8 +58,10 @@ type SubscribedTopics<Key, Value, Topics, Named> =
   | OneOrMore<TypedTopics<Key, Value>>
 type AnyTopics = OneOrMore<string | RegExp | TypedTopics<unknown, unknown>>
 
-/** An item with an `offset` or a `leaderEpoch` is not checked, because it is a copy of a result of `Admin`. */
-const ASSIGNMENT_FIELDS = { topic: true, partition: true, from: true, until: true }
+const OTHER_NAMES = { otherNames: OTHER_CONSUMER_NAMES }
+
+/** An item of `assign` may be a copy of a result of `Admin`, and then has these fields. */
+const ADMIN_FIELDS = { ...OTHER_NAMES, ignored: 'offset leaderEpoch timestamp topicId metadata share skipped leader replicas isr offlineReplicas eligibleLeaderReplicas lastKnownElr'.split(' ') }
 
 /**
  * Reads partitions from positions that you choose, with `read` and `assign`. Or reads as a member of a group, with
@@ -108,9 +94,9 @@ export class Consumer {
   }
 
   /** Connects to the cluster now instead of at the first message. */
-  connect(options: CallOptions = {}): Promise<void> {
-    this.#core.checkOptionNames('connect', options, CALL_OPTIONS)
-    return this.#core.cluster.connect(this.#core.cluster.scope(options))
+  async connect(options: CallOptions = {}): Promise<void> {
+    checkOptions('connect', CALL_OPTIONS, options)
+    await this.#core.cluster.connect(this.#core.cluster.scope(options))
   }
 
   /** Only for a call that gives the tuple of its topics as a type argument. */
@@ -151,7 +137,7 @@ export class Consumer {
   ): Reader<Key, Value> {
     if (options === undefined)
       throw new ConfigError("read needs a start: read('orders', { from: 'earliest' })")
-    this.#core.checkOptionNames('read', options, READ_OPTION_NAMES)
+    checkOptions('read', READ_OPTIONS, options, OTHER_NAMES)
     const plan = createReadPlan(topics, options, this.#core.createWaitTimeout(options.until === undefined))
     return this.#core.openReader({ ...plan, shares: 'batches' })
   }
@@ -174,8 +160,8 @@ export class Consumer {
       throw new ConfigError(
         "table takes a typed topic: table(topic('prices', { key: string(), value: json() }))",
       )
+    checkOptions('table', TABLE_OPTIONS, options)
     const signal = AbortSignal.any([this.#core.closing.signal, ...(options.signal ? [options.signal] : [])])
-    this.#core.checkOptionNames('table', options, { signal: true })
     const open = <K, V>(stored: ConsumedTopic<K, V>, read: ReadOptions): Reader<K, V> =>
       this.#core.openWithoutTimeout(stored, read, { offsetReset: 'error' })
     return new Table(
@@ -198,11 +184,10 @@ export class Consumer {
     options: Pick<ReadOptions, 'missingTopic' | 'unfinished' | 'signal'> = {},
   ): Reader<Buffer | null, Buffer | null> {
     const { missingTopic, unfinished, signal } = options
-    this.#core.checkOptionNames('assign', options, { missingTopic: true, unfinished: true, signal: true })
-    checkUnfinishedOption(unfinished)
+    checkOptions('assign', ASSIGN_OPTIONS, options, OTHER_NAMES)
     const cursors = assignments.map((assignment) => {
-      if (!('leaderEpoch' in assignment || 'offset' in assignment))
-        this.#core.checkOptionNames('an item of assign', assignment, ASSIGNMENT_FIELDS)
+      const isCopy = 'leaderEpoch' in assignment || 'offset' in assignment
+      checkOptions('an item of assign', ASSIGNMENT_OPTIONS, assignment, isCopy ? ADMIN_FIELDS : OTHER_NAMES)
       const { topic, partition, from, until } = assignment
       return newCursor(topic, partition, {
         from: parsePosition('from', from),
@@ -261,8 +246,9 @@ export class Consumer {
     options: SubscribeOptions = {},
   ): GroupReader<Key, Value> {
     const group = this.#core.requireGroup('subscribe')
-    requireSubscribeOptions(options)
-    this.#core.checkOptionNames('subscribe', options, SUBSCRIBE_OPTION_NAMES)
+    if (typeof options === 'function')
+      throw new ConfigError("a handler is the second argument of run: consumer.run('orders', handler, options)")
+    checkOptions('subscribe', SUBSCRIBE_OPTIONS, options, OTHER_NAMES)
     const { serdes, pattern, patternSerdesOf } = parseSubscription('subscribe', topics)
     const untyped = rawTopic('')
     const subscription = { topics: [...serdes.keys()], pattern, commit: commitModeOf(group, options) }

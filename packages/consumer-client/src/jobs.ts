@@ -1,7 +1,7 @@
 /** What `Consumer.jobs` returns. It joins no group and acquires no record, so it needs no worker and disturbs none. */
-import { jobRetryTopic, mapConcurrent, sumField } from '@millrace/base'
-import { BrokerError, CALL_OPTIONS, ConfigError, listOffsetsOfGroup, requireBetween } from '@millrace/client'
-import { warnOfUnknownOptions, withinScope } from '@millrace/client'
+import { custom, int, jobRetryTopic, mapConcurrent, oneOf, type OptionTable, required, sumField, text } from '@millrace/base'
+import { BrokerError, CALL_OPTIONS, checkOptions, ConfigError, listOffsetsOfGroup, resolveOptions } from '@millrace/client'
+import { withinScope } from '@millrace/client'
 import type { CallOptions } from '@millrace/client'
 import {
   DeadLetters,
@@ -23,6 +23,8 @@ export interface JobsOptions {
   /** The workers' share group. Default: the consumer's `group`. */
   readonly group?: string | undefined
 }
+
+export const JOBS_OPTIONS = { group: text() } satisfies OptionTable<JobsOptions>
 
 /** How many jobs a queue has in each state. */
 export interface JobCounts {
@@ -49,9 +51,14 @@ export interface ListJobsOptions extends CallOptions {
   readonly limit?: number | undefined
 }
 
-const LIST_OPTIONS: Record<keyof ListJobsOptions, true> = { ...CALL_OPTIONS, state: true, limit: true }
-const LIMIT_DEFAULT = 100
-const LIMIT_MAX = 10_000
+export const LIST_JOBS_OPTIONS = {
+  ...CALL_OPTIONS,
+  state: required(
+    custom("'waiting', 'active' or 'delayed'. consumer.deadLetters() lists failed jobs", oneOf(['waiting', 'active', 'delayed']).accepts),
+  ),
+  limit: int(1, 10_000, 100),
+} satisfies OptionTable<ListJobsOptions>
+
 /** The topics of a group share its dead-letter and delay topics. Up to this many records are read to tell whose they are. */
 const READ_RECORDS_MAX = 1000
 const SCHEDULE_ID_BYTES_MAX = 200
@@ -78,13 +85,13 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
 
   /** @internal Use `Consumer.jobs`. @unpublished */
   constructor(host: DeadLetterHost, topic: string | ConsumedTopic<Key, Value>, options: JobsOptions) {
+    checkOptions('jobs', JOBS_OPTIONS, options)
     const { group = host.options.group } = options
-    if (typeof group !== 'string' || group === '')
+    if (group === undefined || group === '')
       throw new ConfigError("jobs belong to a group: consumer.jobs('emails', { group: 'mailer' })")
     const { serdes, pattern } = parseSubscription('jobs', topic)
     if (serdes.size !== 1 || pattern !== null)
       throw new ConfigError("jobs takes one topic: a name such as 'emails', or one from topic()")
-    warnOfUnknownOptions(host.cluster.warnings, 'jobs', options, { group: true })
     this.#host = host
     this.#serdes = [...serdes.values()][0]!
     this.topic = this.#serdes.name
@@ -130,13 +137,9 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
    * @throws ConfigError for invalid options
    */
   async list(options: ListJobsOptions): Promise<Job<Key, Value>[]> {
-    const { state, limit = LIMIT_DEFAULT } = (options as ListJobsOptions | undefined) ?? {}
-    if (state !== 'waiting' && state !== 'active' && state !== 'delayed')
-      throw new ConfigError(
-        "list needs the state 'waiting', 'active' or 'delayed'. consumer.deadLetters() lists failed jobs",
-      )
-    requireBetween('limit', limit, 1, LIMIT_MAX)
-    return await this.#call('list', options, async (records, signal) => {
+    const { limit } = resolveOptions('list', LIST_JOBS_OPTIONS, options)
+    const { state, timeoutMs, signal: given } = options
+    return await this.#call('list', { timeoutMs, signal: given }, async (records, signal) => {
       const stored = await (state === 'delayed'
         ? this.#listDelayed(limit, signal)
         : this.#listDue(records, state, limit))
@@ -188,18 +191,18 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
     )
   }
 
-  #call<Result>(
+  async #call<Result>(
     method: string,
     options: CallOptions,
     work: (records: UnfinishedRecords, signal: AbortSignal) => Promise<Result>,
   ): Promise<Result> {
     const { cluster } = this.#host
-    warnOfUnknownOptions(cluster.warnings, method, options, method === 'list' ? LIST_OPTIONS : CALL_OPTIONS)
+    checkOptions(method, CALL_OPTIONS, options)
     const createError = (): Error =>
       cluster.waits.createTimeoutError(
         `the queue ${this.topic} of group ${this.group} did not respond in time`,
       )
-    return withinScope(cluster.env, cluster.scope(options), createError, (signal) =>
+    return await withinScope(cluster.env, cluster.scope(options), createError, (signal) =>
       work(new UnfinishedRecords(this.#host, this.group, signal), signal),
     )
   }
@@ -366,7 +369,7 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
 
   async #findDueRetry(records: UnfinishedRecords, id: string): Promise<StoredJob | null> {
     let latest: StoredJob | null = null
-    for (const partition of await records.describe(this.#retryTopic, { rangesMax: LIMIT_MAX })) {
+    for (const partition of await records.describe(this.#retryTopic, { rangesMax: LIST_JOBS_OPTIONS.limit.max })) {
       for await (const [record, state] of records.read(partition)) {
         const job = this.#fromRecord(record, state)
         if (job.id === id && (job.failure?.deliveryCount ?? 0) >= (latest?.failure?.deliveryCount ?? 0))

@@ -4,20 +4,13 @@
  *
  * Only a worker's scheduler is a full member of that group. Any other run may merely watch the topic, so its scheduler is a standby.
  */
-import {
-  belongsToScheduler,
-  changelogTopicOf,
-  jobRetryTopic,
-  SCHEDULE_STORES,
-  scheduleTopicOf,
-  targetOfScheduleTopic,
-} from '@millrace/base'
-import { ConfigError, warnOfUnknownOptions } from '@millrace/client'
+import { abortSignal, belongsToScheduler, changelogTopicOf, jobRetryTopic, type OptionTable, SCHEDULE_STORES, scheduleTopicOf, targetOfScheduleTopic } from '@millrace/base'
+import { checkOptions } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
 import { handlesTopic, pickClientOptions } from '@millrace/handlers'
 import type { Route, Run } from '@millrace/handlers'
+import { SCHEDULER_OPTIONS } from '@millrace/reader'
 import type { ConsumerOptions, SchedulerOptions } from '@millrace/reader'
-import { resolveStateSettings, STATE_OPTION_NAMES } from '@millrace/streams'
 import { AutomaticScheduler } from './automatic-scheduler.ts'
 import type { InternalConsumer } from './automatic-scheduler.ts'
 import { watchTopics } from './topic-discovery.ts'
@@ -27,6 +20,8 @@ export interface RunSchedulerOptions extends SchedulerOptions {
   /** Aborting closes the run. */
   readonly signal?: AbortSignal | undefined
 }
+
+export const RUN_SCHEDULER_OPTIONS = { ...SCHEDULER_OPTIONS, signal: abortSignal() } satisfies OptionTable<RunSchedulerOptions>
 
 interface Automatic {
   readonly scheduler: AutomaticScheduler
@@ -62,12 +57,7 @@ export class Schedulers {
     options: ConsumerOptions,
     createConsumer: (options: ConsumerOptions) => InternalConsumer,
   ) {
-    const { scheduler = true } = options
-    if (typeof scheduler !== 'boolean' && (typeof scheduler !== 'object' || (scheduler as unknown) === null))
-      throw new ConfigError('scheduler must be true, false or an object such as { stateDirectory }')
-    this.#settings = typeof scheduler === 'object' ? { ...scheduler } : {}
-    resolveStateSettings(this.#settings)
-    warnOfUnknownOptions(cluster.warnings, 'scheduler', this.#settings, STATE_OPTION_NAMES)
+    this.#settings = typeof options.scheduler === 'object' ? { ...options.scheduler } : {}
     this.#cluster = cluster
     this.#options = { ...options }
     this.#createConsumer = createConsumer
@@ -75,11 +65,7 @@ export class Schedulers {
 
   /** @throws ConfigError */
   run(target: string, options: RunSchedulerOptions): Run {
-    warnOfUnknownOptions(this.#cluster.warnings, 'runScheduler', options, {
-      stateBytesMax: true,
-      stateDirectory: true,
-      signal: true,
-    })
+    checkOptions('runScheduler', RUN_SCHEDULER_OPTIONS, options)
     const consumer = this.#explicit.get(target) ?? this.#newConsumer(target)
     this.#explicit.set(target, consumer)
     return consumer.startRun('scheduler', target, null, { ...this.#settings, ...options })

@@ -1,4 +1,5 @@
 /** A topic as a table: the current value of every key, in memory, kept up to date. */
+import { abortSignal, type OptionTable } from '@millrace/base'
 import type { Clock } from '@millrace/base'
 import { MillraceError, registeredSerde, registrationOf, SerdeError } from '@millrace/client'
 import type { Cluster, Serde, Topic } from '@millrace/client'
@@ -15,6 +16,8 @@ export interface TableOptions {
   /** Aborting ends the table's updates, as `close` does. The table keeps its current contents. */
   readonly signal?: AbortSignal | undefined
 }
+
+export const TABLE_OPTIONS = { signal: abortSignal() } satisfies OptionTable<TableOptions>
 
 interface Entry<Key, Value> {
   readonly key: Key

@@ -1,6 +1,5 @@
 /** A feed's options, with their defaults and bounds. */
-import { ConfigError, requireBetween, warnOfUnknownOptions, withDefaults } from '@millrace/client'
-import type { FeedHost } from '@millrace/reader'
+import { int, INT_MAX, oneOf, type OptionTable, type OptionValues } from '@millrace/base'
 
 /** Options of `new Feed`. */
 export interface FeedOptions {
@@ -19,26 +18,12 @@ export interface FeedOptions {
   readonly onFailure?: 'stop' | 'skip' | undefined
 }
 
-export type ResolvedFeedOptions = { readonly [Name in keyof FeedOptions]-?: NonNullable<FeedOptions[Name]> }
+export const FEED_OPTIONS = {
+  bufferBytes: int(1, Number.MAX_SAFE_INTEGER, 16 * 1024 * 1024),
+  lagMax: int(1, Number.MAX_SAFE_INTEGER, 1_000_000),
+  responseMs: int(2000, INT_MAX, 60_000),
+  subscribersMax: int(1, Number.MAX_SAFE_INTEGER, 10_000),
+  onFailure: oneOf(['stop', 'skip'], 'stop'),
+} satisfies OptionTable<FeedOptions>
 
-const DEFAULTS: ResolvedFeedOptions = {
-  bufferBytes: 16 * 1024 * 1024,
-  lagMax: 1_000_000,
-  responseMs: 60_000,
-  subscribersMax: 10_000,
-  onFailure: 'stop',
-}
-/** The Durable Streams client takes responses of under a second for a faulty proxy, and gives up. */
-const RESPONSE_MS_MIN = 2000
-
-/** @throws ConfigError */
-export function resolveFeedOptions(given: FeedOptions, warnings: FeedHost['warnings']): ResolvedFeedOptions {
-  warnOfUnknownOptions(warnings, 'Feed', given, DEFAULTS)
-  const options = withDefaults(DEFAULTS, given)
-  for (const name of ['bufferBytes', 'lagMax', 'subscribersMax'] as const)
-    requireBetween(name, options[name], 1, Number.MAX_SAFE_INTEGER)
-  requireBetween('responseMs', options.responseMs, RESPONSE_MS_MIN, 2 ** 31 - 1)
-  if (!['stop', 'skip'].includes(options.onFailure))
-    throw new ConfigError(`onFailure must be 'stop' or 'skip', not ${JSON.stringify(options.onFailure)}`)
-  return options
-}
+export type ResolvedFeedOptions = OptionValues<typeof FEED_OPTIONS, FeedOptions>

@@ -1,6 +1,6 @@
 /** The `Feed` class: the public methods, with their types and docs. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { ClosedError, ConfigError, rawTopic } from '@millrace/client'
+import { ClosedError, ConfigError, rawTopic, resolveOptions } from '@millrace/client'
 import type { RawInput, Serde, Topic } from '@millrace/client'
 import { FEED_HOST } from '@millrace/reader'
 import type { FeedHost } from '@millrace/reader'
@@ -8,7 +8,7 @@ import { formatCursor } from './core/cursor.ts'
 import { unavailable } from './core/protocol.ts'
 import type { HttpRequest } from './core/protocol.ts'
 import { Exchange } from './exchange.ts'
-import { resolveFeedOptions } from './feed-options.ts'
+import { FEED_OPTIONS } from './feed-options.ts'
 import type { FeedOptions } from './feed-options.ts'
 import { FeedSource } from './feed-source.ts'
 import { FetchOutput, NodeOutput } from './output.ts'
@@ -60,7 +60,7 @@ export class Feed<
     if (typeof typed?.name !== 'string')
       throw new ConfigError("a feed takes one topic: a name such as 'orders', or what topic() returns")
     if (host.closing.aborted) throw new ClosedError('consumer')
-    this.#context = { host, topic: typed, options: resolveFeedOptions(options, host.warnings) }
+    this.#context = { host, topic: typed, options: resolveOptions('Feed', FEED_OPTIONS, options) }
     this.#keySerde = typed.key
     this.#source = new FeedSource(this.#context)
     host.closing.addEventListener('abort', this.#onConsumerClosed)

@@ -3,8 +3,8 @@
  *
  * Invariant: a mistake in a selection, such as a missing key or an asynchronous filter, is an error. It never selects more.
  */
-import { messageOf } from '@millrace/base'
-import { ConfigError, rejectUnknownOptions } from '@millrace/client'
+import { anything, callback, messageOf, type OptionTable } from '@millrace/base'
+import { checkOptions, ConfigError } from '@millrace/client'
 import type { Serde } from '@millrace/client'
 import { toComparableKey } from '@millrace/reader'
 import type { MessageHeader } from '@millrace/reader'
@@ -46,6 +46,8 @@ export interface Selector {
   readonly toItem: (record: FeedRecord) => string | null
 }
 
+export const SELECTION_OPTIONS = { key: anything(), filter: callback(), map: callback() } satisfies OptionTable<FeedSelection<never, never, never>>
+
 /** @throws ConfigError */
 export function createSelector<Key, Value, KeyInput>(
   selection: FeedSelection<Key, Value, KeyInput>,
@@ -53,7 +55,7 @@ export function createSelector<Key, Value, KeyInput>(
 ): Selector {
   // `Object()` guards against JavaScript callers that pass nothing.
   const given = Object(selection) as typeof selection
-  rejectUnknownOptions('a selection', given, { key: true, filter: true, map: true })
+  checkOptions('a selection', SELECTION_OPTIONS, given)
   const { key, filter, map } = given
   if ('key' in given && (key === undefined || key === null))
     throw new ConfigError(`the selection's key is ${key}: check the user's session before you call the feed`)
@@ -61,10 +63,8 @@ export function createSelector<Key, Value, KeyInput>(
     throw new ConfigError(
       'say which records the request may read: { key: user.id }, or { filter: () => true } for all of them',
     )
-  if ([filter, map].some((callback) => callback !== undefined && typeof callback !== 'function'))
-    throw new ConfigError('filter and map must be functions')
-  const call = (callback: (message: FeedMessage<Key, Value>) => unknown, record: FeedRecord): unknown =>
-    requireSynchronous(callback(record.message as FeedMessage<Key, Value>))
+  const call = (select: (message: FeedMessage<Key, Value>) => unknown, record: FeedRecord): unknown =>
+    requireSynchronous(select(record.message as FeedMessage<Key, Value>))
   return {
     comparableKey: key === undefined ? null : encodeKey(key, keySerde),
     toItem(record) {

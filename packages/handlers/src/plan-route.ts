@@ -1,22 +1,15 @@
 /** Builds a run's route (its handler, topics and settings) from the arguments of `Consumer.run` and related methods. */
 import { isGeneratorFunction } from 'node:util/types'
-import { COMPLETE_RUN_OPTIONS, getOrInsert } from '@millrace/base'
-import { ConfigError, rawTopic, registrationOf, warnOfUnknownOptions } from '@millrace/client'
-import type { Cluster, Serde } from '@millrace/client'
+import { type AnyOptionTable, COMPLETE_RUN_OPTIONS, getOrInsert } from '@millrace/base'
+import { ConfigError, rawTopic, registrationOf } from '@millrace/client'
+import type { Serde } from '@millrace/client'
 import type { ResolvedGroupOptions, Subscription } from '@millrace/reader'
 import { retryDelayMs } from './failures/topic-names.ts'
-import { BREAKER_OPTION_NAMES, RATE_LIMIT_OPTION_NAMES } from './run/throttle-settings.ts'
+import { RUN_BATCHES_OPTIONS, RUN_OPTIONS, WORK_OPTIONS } from './run/run-options.ts'
 import { createDirectSink } from './run/outcomes.ts'
 import type { PlannedRoute } from './run/outcomes.ts'
 import type { Route } from './run/route.ts'
-import type { RunOptions, WorkOptions } from './run/run-options.ts'
-import {
-  resolveRunSettings,
-  resolveWorkSettings,
-  RETRY_OPTION_NAMES,
-  RUN_ONLY_OPTION_NAMES,
-  RUN_OPTION_NAMES,
-} from './run/run-settings.ts'
+import { checkRunOptions, resolveRunSettings, resolveWorkSettings } from './run/run-settings.ts'
 import type { AnyRunOptions } from './run/run-settings.ts'
 
 export interface RunArguments {
@@ -30,28 +23,11 @@ interface ReadyMadeHandler {
   readonly [COMPLETE_RUN_OPTIONS]?: (method: string, options: AnyRunOptions) => AnyRunOptions
 }
 
-type OwnOptions<Options> = Record<Exclude<keyof Options, keyof RunOptions<unknown, unknown>>, true>
-
-const OWN_OPTION_NAMES: Partial<Record<RunArguments['method'], readonly string[]>> = {
-  runBatches: Object.keys({ batchSize: true, batchWaitMs: true } satisfies OwnOptions<AnyRunOptions>),
-  work: Object.keys({ prioritized: true } satisfies OwnOptions<WorkOptions>),
-}
-
-/** Other libraries' names for our options, for the warning about an unknown one. */
-const OTHER_NAMES = {
-  "from: 'earliest'": 'fromBeginning autoOffsetReset offsetReset',
-  concurrency: 'partitionsConsumedConcurrently',
-  rateLimit: 'limiter',
-  'retry: { attempts }': 'attempts retries',
-  'retry: { backoffMs }': 'backoff',
-}
-
-/** @param moreOptionNames the options that the method has besides those of `run` @throws ConfigError for invalid arguments */
+/** @param table the options of a method other than `run`, `runBatches` and `work` @throws ConfigError for invalid arguments */
 export function planRoute(
   { method, subscription, handler, options: passed }: RunArguments,
   group: ResolvedGroupOptions,
-  cluster: Cluster,
-  moreOptionNames: readonly string[] = OWN_OPTION_NAMES[method] ?? [],
+  table: AnyOptionTable = method === 'work' ? WORK_OPTIONS : method === 'runBatches' ? RUN_BATCHES_OPTIONS : RUN_OPTIONS,
 ): PlannedRoute {
   if (['run', 'runBatches', 'work', 'transform'].includes(method) && typeof handler !== 'function')
     throw new ConfigError(
@@ -60,6 +36,7 @@ export function planRoute(
   if (isGeneratorFunction(handler))
     throw new ConfigError(`the handler of ${method} is a generator, whose body would never run: remove the *`)
   const options = (handler as ReadyMadeHandler | null)?.[COMPLETE_RUN_OPTIONS]?.(method, passed) ?? passed
+  checkRunOptions(method, table, options)
   const isBatch = method === 'runBatches'
   const isShared = method === 'work'
   const settings = isShared
@@ -87,7 +64,6 @@ export function planRoute(
     const given = patternSerdesOf?.(topic)
     return given === undefined ? untyped : getOrInsert(matched, given, () => withCopyingSerdes(given))
   }
-  warnOfUnknownNames({ method, options }, moreOptionNames, cluster)
   return {
     handler: handler as Route['handler'],
     isBatch,
@@ -102,21 +78,6 @@ export function planRoute(
       Object.assign((topic: string) => pattern(topic) && !isFailureTopic(topic), { source: pattern.source }),
     serdesOf: (topic: string) => typed.get(topic) ?? serdesOfMatch(topic),
   }
-}
-
-function warnOfUnknownNames(
-  { method, options }: Pick<RunArguments, 'method' | 'options'>,
-  moreOptionNames: readonly string[],
-  { warnings }: Cluster,
-): void {
-  const names = RUN_OPTION_NAMES.filter((name) => method !== 'work' || !RUN_ONLY_OPTION_NAMES.includes(name))
-  warnOfUnknownOptions(warnings, method, options, [...names, ...moreOptionNames], OTHER_NAMES)
-  const { retry, rateLimit, breaker, onFailure } = options
-  warnOfUnknownOptions(warnings, 'retry', retry, RETRY_OPTION_NAMES)
-  warnOfUnknownOptions(warnings, 'rateLimit', rateLimit, RATE_LIMIT_OPTION_NAMES)
-  warnOfUnknownOptions(warnings, 'breaker', breaker, BREAKER_OPTION_NAMES)
-  if (typeof onFailure === 'object')
-    warnOfUnknownOptions(warnings, 'onFailure', onFailure, { deadLetter: true })
 }
 
 /**

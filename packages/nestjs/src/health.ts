@@ -1,4 +1,5 @@
 /** Derives the result of a health check from the status of `consumer.run`. */
+import { applyDefaults, either, int, oneOf, type OptionTable, withDefault } from '@millrace/base'
 import type { RunStatus } from '@millrace/consumer-client'
 
 /** The transport's life cycle. `failed` means that the consumer could not start, or has stopped with an error. */
@@ -13,6 +14,8 @@ export interface HealthOptions {
   readonly stuckMs?: number | undefined
 }
 
+export const HEALTH_OPTIONS = { stuckMs: withDefault(either(int(0, Number.MAX_SAFE_INTEGER), oneOf([Infinity])), 300_000) } satisfies OptionTable<HealthOptions>
+
 /** The result of a health check, serializable as JSON. It includes the run's `status()` once the transport listens. */
 export interface Health extends Partial<RunStatus> {
   readonly status: 'up' | 'down'
@@ -24,8 +27,9 @@ export interface Health extends Partial<RunStatus> {
 export function findHealthProblem(
   { member, oldestMs, failingMs }: RunStatus,
   nowMs: number,
-  { stuckMs = 300_000 }: HealthOptions,
+  options: HealthOptions,
 ): string | null {
+  const { stuckMs } = applyDefaults(HEALTH_OPTIONS, options)
   const wait = member?.waiting.find(({ since }) => nowMs - since > stuckMs)
   if (wait !== undefined) return wait.message
   if (member?.joined !== true) return 'the member is not in its group'

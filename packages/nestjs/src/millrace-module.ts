@@ -1,6 +1,7 @@
 /** Provides a `Producer` and a `MillraceTransport` to the whole application, and closes them. */
+import { anything, callback, type OptionTable, required } from '@millrace/base'
 import type { ClientOptions } from '@millrace/client'
-import { processWarnings, warnOfUnknownOptions } from '@millrace/client'
+import { checkOptions } from '@millrace/client'
 import type { ConsumerOptions } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 import type { ProducerOptions } from '@millrace/producer-client'
@@ -21,6 +22,8 @@ export interface MillraceModuleAsyncOptions
   extends
     Pick<DynamicModule, 'imports'>,
     Pick<FactoryProvider<MillraceModuleOptions>, 'inject' | 'useFactory'> {}
+
+export const ASYNC_OPTIONS = { imports: anything(), inject: anything(), useFactory: required(callback()) } satisfies OptionTable<MillraceModuleAsyncOptions>
 
 const OPTIONS = Symbol('MillraceModuleOptions')
 
@@ -60,11 +63,7 @@ export class MillraceModule {
 
   /** Like `forRoot`, with options from a factory that can inject providers. */
   static forRootAsync(options: MillraceModuleAsyncOptions): DynamicModule {
-    warnOfUnknownOptions(processWarnings, 'forRootAsync', options, {
-      imports: true,
-      inject: true,
-      useFactory: true,
-    })
+    checkOptions('forRootAsync', ASYNC_OPTIONS, options)
     const { imports = [], inject = [], useFactory } = options
     return {
       module: MillraceModule,

@@ -1,7 +1,7 @@
 /** A NestJS transport built on one `consumer.run`. A message is finished only when all of its handlers have succeeded. */
 import { messageOf } from '@millrace/base'
 import { nodeClientEnv } from '@millrace/base/node'
-import { ConfigError, processWarnings, warnOfUnknownOptions } from '@millrace/client'
+import { checkOptions, ConfigError } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import type { Attempt, ConsumerOptions, Message, Run, RunOptions } from '@millrace/consumer-client'
 import { Server } from '@nestjs/microservices'
@@ -10,7 +10,7 @@ import { isObservable, lastValueFrom } from 'rxjs'
 import { drainBeforeDestroy } from './drain-before-destroy.ts'
 import { HandlerTable } from './handler-table.ts'
 import type { HandlerCall, HandlerRegistration } from './handler-table.ts'
-import { findHealthProblem } from './health.ts'
+import { findHealthProblem, HEALTH_OPTIONS } from './health.ts'
 import type { Health, HealthOptions, TransportState } from './health.ts'
 import { MillraceContext } from './millrace-context.ts'
 import { logError, nestLog } from './nest-log.ts'
@@ -103,7 +103,7 @@ export class MillraceTransport
 
   /** Reports health without contacting a broker. For `@nestjs/terminus`, return `{ kafka: transport.health() }`. */
   health(options: HealthOptions = {}): Health {
-    warnOfUnknownOptions(processWarnings, 'health', options, { stuckMs: true })
+    checkOptions('health', HEALTH_OPTIONS, options)
     const state = this.#state
     const run = this.#run?.status()
     const nowMs = (this.#options.env ?? nodeClientEnv()).clock.wallMs()

@@ -1,5 +1,6 @@
 /** Idempotent handlers: a key is inserted in the same SQL transaction as the side effect. */
-import { ConfigError, MillraceError, processWarnings, warnOfUnknownOptions } from '@millrace/client'
+import { type OptionTable, text } from '@millrace/base'
+import { ConfigError, MillraceError, resolveOptions } from '@millrace/client'
 import {
   COMMIT_DURABLY,
   isMissingTable,
@@ -18,6 +19,8 @@ export interface OnceOptions {
   /** The table's schema. Default: that of the connection's `search_path`. */
   readonly schema?: string | undefined
 }
+
+export const ONCE_OPTIONS = { table: text('effects'), schema: text() } satisfies OptionTable<OnceOptions>
 
 /** The methods of `pg` and PGlite that run a statement. */
 const STATEMENT_METHODS: ReadonlySet<string | symbol> = new Set(['query', 'exec', 'sql', 'rollback'])
@@ -39,15 +42,14 @@ export async function once<Client extends Sql>(
   effect: (sql: Client) => unknown,
   options: OnceOptions = {},
 ): Promise<boolean> {
-  warnOfUnknownOptions(processWarnings, 'once', options, { table: true, schema: true })
-  const { table = 'effects', schema } = options
+  const { table } = resolveOptions('once', ONCE_OPTIONS, options)
   requireDatabase('once', pool)
   // Drivers replace half of a surrogate pair, so two such keys could become one.
   if (typeof key !== 'string' || !/^[^\0]+$/.test(key) || !key.isWellFormed())
     throw new ConfigError(
       `the key of once must be text that is not empty and has no NUL, not ${typeof key === 'string' ? JSON.stringify(key) : typeof key}`,
     )
-  const name = quoteTable(schema, table)
+  const name = quoteTable(options.schema, table)
   const runUnlessStored = async (sql: Sql): Promise<boolean> => {
     const isNew = await insertKey(sql, name, key)
     if (isNew) await effect(withoutTransactionControl(sql) as never)
@@ -59,8 +61,8 @@ export async function once<Client extends Sql>(
     const isNew = await runUnlessStored(sql)
     // After a failed statement, PostgreSQL turns a COMMIT into a ROLLBACK without an error.
     if ((await query(sql, 'COMMIT')).command !== 'ROLLBACK') return isNew
-    const text = `the transaction of once was rolled back, because its effect has caught a SQL error. Let the error pass, or use a savepoint`
-    throw new MillraceError('TRANSACTION_ABORTED', text)
+    const message = `the transaction of once was rolled back, because its effect has caught a SQL error. Let the error pass, or use a savepoint`
+    throw new MillraceError('TRANSACTION_ABORTED', message)
   })
 }
 
@@ -83,9 +85,9 @@ function withoutTransactionControl(sql: Sql): Sql {
 }
 
 async function insertKey(sql: Sql, table: string, key: string): Promise<boolean> {
-  const text = `INSERT INTO ${table} (key) VALUES ($1) ON CONFLICT (key) DO NOTHING RETURNING ${COMMIT_DURABLY}`
+  const statement = `INSERT INTO ${table} (key) VALUES ($1) ON CONFLICT (key) DO NOTHING RETURNING ${COMMIT_DURABLY}`
   try {
-    return (await query(sql, text, [key])).rows.length > 0
+    return (await query(sql, statement, [key])).rows.length > 0
   } catch (error) {
     if (!isMissingTable(error)) throw error
     throw new ConfigError(

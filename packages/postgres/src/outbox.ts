@@ -1,16 +1,6 @@
 /** The application's side of an outbox: serializes a message, and inserts it in the application's own SQL transaction. */
-import { randomUuid, SCHEDULE_PARTITIONS, scheduleTopicOf } from '@millrace/base'
-import {
-  BaseCluster,
-  CLIENT_OPTION_NAMES,
-  ConfigError,
-  MessagingTracer,
-  MillraceError,
-  requireBetween,
-  TimeoutError,
-  warnOfUnknownOptions,
-  withinScope,
-} from '@millrace/client'
+import { anything, custom, int, type OptionTable, randomUuid, required, SCHEDULE_PARTITIONS, scheduleTopicOf } from '@millrace/base'
+import { BaseCluster, checkClientOptions, CLIENT_OPTIONS, ConfigError, MessagingTracer, MillraceError, resolveOptions, TimeoutError, withinScope } from '@millrace/client'
 import type { CallOptions, ClientOptions, RawInput, Topic, TopicName, TracingOptions } from '@millrace/client'
 import { requireTopicName } from '@millrace/handlers'
 import { hashPartition, Producer } from '@millrace/producer-client'
@@ -52,11 +42,20 @@ export interface OutboxOptions extends TracingOptions {
   readonly cluster?: ClientOptions | undefined
 }
 
+export const OUTBOX_OPTIONS = {
+  name: required(
+    custom("up to 40 letters, digits, _ and -: new Outbox({ name: 'shop' })", (name) => typeof name === 'string' && /^[\w-]{1,40}$/.test(name)),
+  ),
+  schema: anything(),
+  messageBytesMax: int(1, MESSAGE_BYTES_LIMIT, 1024 * 1024),
+  cluster: anything(),
+  tracing: anything(),
+} satisfies OptionTable<OutboxOptions>
+
 type RawRecord = ProducerRecord<RawInput, RawInput>
 type AnyTopic = string | Topic<unknown, unknown, RawInput, RawInput>
 type Timing = Omit<ScheduleOptions, keyof CallOptions>
 
-const OPTIONS = { name: true, schema: true, messageBytesMax: true, cluster: true, tracing: true }
 /** Stands for the header with the row's id in the estimate of a message's size. */
 const ID_HEADER_ROOM = ' '.repeat(64)
 
@@ -75,19 +74,14 @@ export class Outbox {
 
   /** @throws ConfigError for invalid options */
   constructor(options: OutboxOptions) {
-    const { name, schema, messageBytesMax = 1024 * 1024, cluster } = Object(options) as OutboxOptions
-    if (typeof name !== 'string' || !/^[\w-]{1,40}$/.test(name))
-      throw new ConfigError(
-        "an outbox needs a name of up to 40 letters, digits, _ and -: new Outbox({ name: 'shop' })",
-      )
-    requireBetween('messageBytesMax', messageBytesMax, 1, MESSAGE_BYTES_LIMIT)
+    const { messageBytesMax } = resolveOptions('Outbox', OUTBOX_OPTIONS, options)
+    const { name, schema, cluster } = options
+    checkClientOptions("an outbox's cluster", CLIENT_OPTIONS, cluster)
     this.#name = name
     this.#tables = tableNamesOf(name, schema)
     this.#messageBytesMax = messageBytesMax
     const connection = cluster ?? { bootstrap: [], findBrokers: rejectLookup }
     this.#cluster = new BaseCluster({ ...connection, kind: 'producer', allowAutoTopicCreation: false })
-    warnOfUnknownOptions(this.#cluster.warnings, 'Outbox', options, OPTIONS)
-    warnOfUnknownOptions(this.#cluster.warnings, "an outbox's cluster", cluster, CLIENT_OPTION_NAMES)
     this.#tracer = MessagingTracer.of(options, this.#cluster.options.clientId)
   }
 

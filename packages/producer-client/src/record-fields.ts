@@ -1,16 +1,19 @@
 /** Rejects the fields of a record that no producer reads, such as `header` for `headers`. It runs for every record. */
-import { describeUnknownOption, MESSAGE_MARK } from '@millrace/base'
+import { anything, findOptionProblem, MESSAGE_MARK, type OptionTable } from '@millrace/base'
 import { ConfigError } from '@millrace/client'
 import type { ProducerRecord } from './producer-record.ts'
 
-const FIELDS = Object.keys({
-  key: true,
-  value: true,
-  headers: true,
-  partition: true,
-  timestamp: true,
-  retry: true,
-} satisfies Record<keyof ProducerRecord<null, null>, true>)
+/** The code that encodes a field checks its value. */
+const RECORD_FIELDS = {
+  key: anything(),
+  value: anything(),
+  headers: anything(),
+  partition: anything(),
+  timestamp: anything(),
+  retry: anything(),
+} satisfies OptionTable<ProducerRecord<null, null>>
+
+const FIELDS = Object.keys(RECORD_FIELDS)
 
 /** The key under which a record with trace headers refers to the application's own record. */
 export const GIVEN_RECORD: unique symbol = Symbol('given record')
@@ -40,6 +43,6 @@ function checkOtherField(topic: string, record: Record<string, unknown>, name: s
   if (name === MESSAGE_MARK || record[name] === undefined || !Object.hasOwn(record, name)) return
   // A plain record that was read from a topic says where it was stored.
   if ((name === 'topic' || name === 'offset') && 'topic' in record && 'offset' in record) return
-  const problem = describeUnknownOption<object>('a record', { [name]: true }, FIELDS)
+  const problem = findOptionProblem('a record', RECORD_FIELDS, { [name]: true })
   throw new ConfigError(record['value'] === undefined ? `${problem}. The data goes into value: send(topic, { value: data })` : problem!)
 }

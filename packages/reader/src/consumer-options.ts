@@ -1,12 +1,8 @@
 /** How a consumer fetches, and where a reader starts and stops. */
-import {
-  CLIENT_OPTION_NAMES,
-  ConfigError,
-  isolationLevelId,
-  requireBetween,
-  withDefaults,
-} from '@millrace/client'
+import { abortSignal, anything, applyDefaults, either, flag, int, INT_MAX, listOf, nested, oneOf, type OptionTable, type OptionValues, required, text, withDefault } from '@millrace/base'
+import { checkClientOptions, CLIENT_OPTIONS } from '@millrace/client'
 import type { ClientOptions, IsolationLevel, TracingOptions } from '@millrace/client'
+import { GROUP_OPTIONS, nonEmptyText, SUBSCRIBE_OPTIONS } from './group/group-options.ts'
 import type { GroupOptions } from './group/group-options.ts'
 import type { PartitionOffsets } from './start-offsets.ts'
 import type { Position } from './position.ts'
@@ -62,18 +58,55 @@ export interface SchedulerOptions {
   readonly stateDirectory?: string | undefined
 }
 
+export const SCHEDULER_OPTIONS = {
+  // The default is small, because V8 lets its heap grow to four times the live data.
+  stateBytesMax: withDefault(either(int(0, Number.MAX_SAFE_INTEGER), oneOf([Infinity])), 10 * 1024 * 1024),
+  stateDirectory: nonEmptyText('the path of a directory'),
+} satisfies OptionTable<SchedulerOptions>
+
+const FETCH_OPTIONS = {
+  minBytes: int(0, INT_MAX, 1),
+  maxWaitMs: int(0, INT_MAX, 500),
+  isBackground: flag(false),
+  // With its header, a response of this size fits a buffer of 2 MiB. Larger responses were slower in benchmarks with
+  // client and broker on one machine.
+  maxBytes: int(1, INT_MAX, 2 * 1024 * 1024 - 64 * 1024),
+  partitionMaxBytes: int(1, INT_MAX, 1024 * 1024),
+  prefetchBytes: int(1, Number.MAX_SAFE_INTEGER, 8 * 1024 * 1024),
+  offsetReset: withDefault(oneOf(['earliest', 'latest', 'error']), null),
+  isolationLevel: oneOf(['read_committed', 'read_uncommitted'], 'read_committed'),
+  rack: text(''),
+  checkCrc: flag(true),
+  decompressedBytesMax: int(1, INT_MAX, 128 * 1024 * 1024),
+}
+
+export const CONSUMER_OPTIONS = {
+  ...CLIENT_OPTIONS,
+  ...GROUP_OPTIONS,
+  ...FETCH_OPTIONS,
+  tracing: anything(),
+  scheduler: either(flag(), nested(SCHEDULER_OPTIONS, 'an object such as { stateDirectory }')),
+} satisfies OptionTable<ConsumerOptions>
+
+/** Other libraries' names for the options of a consumer and its readers. */
+export const OTHER_CONSUMER_NAMES = {
+  group: 'groupId',
+  maxWaitMs: 'maxWaitTimeInMs fetchMaxWaitMs',
+  partitionMaxBytes: 'maxBytesPerPartition maxPartitionFetchBytes',
+  maxPollIntervalMs: 'rebalanceTimeout',
+  isolationLevel: 'readUncommitted',
+  assignors: 'partitionAssigners partitionAssignmentStrategy',
+  autoCommit: 'enableAutoCommit',
+  commitIntervalMs: 'autoCommitInterval autoCommitIntervalMs',
+  offsetReset: 'autoOffsetReset',
+  "from: 'earliest'": 'fromBeginning autoOffsetReset offsetReset',
+}
+
 /** What a reader does when its offset is not in the log. */
 export type OffsetReset = 'earliest' | 'latest' | 'error'
 
 /** The consumer's own options, with the defaults filled in. */
-export type ResolvedConsumerOptions = {
-  readonly [
-    Key in Exclude<
-      keyof ConsumerOptions,
-      keyof ClientOptions | keyof GroupOptions | keyof TracingOptions | 'scheduler' | 'offsetReset'
-    >
-  ]-?: NonNullable<ConsumerOptions[Key]>
-} & { readonly offsetReset: OffsetReset | null }
+export type ResolvedConsumerOptions = OptionValues<typeof FETCH_OPTIONS, ConsumerOptions>
 
 /** Options of `consumer.read`. */
 export interface ReadOptions {
@@ -107,6 +140,20 @@ export interface ReadOptions {
   readonly signal?: AbortSignal | undefined
 }
 
+export const ASSIGN_OPTIONS = {
+  missingTopic: oneOf(['wait', 'error']),
+  unfinished: SUBSCRIBE_OPTIONS.unfinished,
+  signal: abortSignal(),
+} satisfies OptionTable<Pick<ReadOptions, 'missingTopic' | 'unfinished' | 'signal'>>
+
+export const READ_OPTIONS = {
+  ...ASSIGN_OPTIONS,
+  tracing: oneOf([false]),
+  from: anything(),
+  until: anything(),
+  partitions: listOf(anything()),
+} satisfies OptionTable<ReadOptions>
+
 /** What a reader does about a topic that does not exist. */
 export type MissingTopic = 'wait' | 'error'
 
@@ -118,60 +165,17 @@ export interface Assignment {
   readonly until?: Position | 'end' | undefined
 }
 
-const DEFAULTS: ResolvedConsumerOptions = {
-  minBytes: 1,
-  maxWaitMs: 500,
-  isBackground: false,
-  // With its header, a response of this size fits a buffer of 2 MiB. Larger responses were slower in benchmarks with
-  // client and broker on one machine.
-  maxBytes: 2 * 1024 * 1024 - 64 * 1024,
-  partitionMaxBytes: 1024 * 1024,
-  prefetchBytes: 8 * 1024 * 1024,
-  offsetReset: null,
-  isolationLevel: 'read_committed',
-  rack: '',
-  checkCrc: true,
-  decompressedBytesMax: 128 * 1024 * 1024,
-}
+export const ASSIGNMENT_OPTIONS = {
+  topic: required(text()),
+  partition: anything(),
+  from: anything(),
+  until: anything(),
+} satisfies OptionTable<Assignment>
 
-/** The option names, except those for groups. */
-export const CONSUMER_OPTION_NAMES: readonly string[] = [
-  ...CLIENT_OPTION_NAMES,
-  ...Object.keys({ tracing: true, scheduler: true, ...DEFAULTS } satisfies Record<
-    Exclude<keyof ConsumerOptions, keyof ClientOptions | keyof GroupOptions>,
-    unknown
-  >),
-]
-
-export const READ_OPTION_NAMES: readonly string[] = Object.keys({
-  tracing: true,
-  from: true,
-  until: true,
-  partitions: true,
-  missingTopic: true,
-  unfinished: true,
-  signal: true,
-} satisfies Record<keyof ReadOptions, true>)
-
-const INT32_MAX = 2 ** 31 - 1
-
+/** Checks all options, also those of the group. @throws ConfigError */
 export function resolveConsumerOptions(options: ConsumerOptions): ResolvedConsumerOptions {
-  const resolved = withDefaults(DEFAULTS, { ...options, offsetReset: parseOffsetReset(options.offsetReset) })
-  requireBetween('minBytes', resolved.minBytes, 0, INT32_MAX)
-  requireBetween('maxWaitMs', resolved.maxWaitMs, 0, INT32_MAX)
-  requireBetween('maxBytes', resolved.maxBytes, 1, INT32_MAX)
-  requireBetween('partitionMaxBytes', resolved.partitionMaxBytes, 1, INT32_MAX)
-  requireBetween('prefetchBytes', resolved.prefetchBytes, 1, Number.MAX_SAFE_INTEGER)
-  requireBetween('decompressedBytesMax', resolved.decompressedBytesMax, 1, INT32_MAX)
-  isolationLevelId(resolved.isolationLevel)
-  if (typeof resolved.rack !== 'string')
-    throw new ConfigError(`rack must be a name such as 'eu-west-1a', not ${JSON.stringify(resolved.rack)}`)
-  return resolved
-}
-
-function parseOffsetReset(given: ConsumerOptions['offsetReset']): OffsetReset | undefined {
-  if (given === undefined || ['earliest', 'latest', 'error'].includes(given)) return given
-  throw new ConfigError(`offsetReset must be 'earliest', 'latest' or 'error', not ${JSON.stringify(given)}`)
+  checkClientOptions('Consumer', CONSUMER_OPTIONS, options, OTHER_CONSUMER_NAMES)
+  return applyDefaults(FETCH_OPTIONS, options)
 }
 
 /** Whether the application has chosen to go on if records are missing. */
@@ -179,9 +183,7 @@ export function skipsGaps({ offsetReset }: ResolvedConsumerOptions): boolean {
   return offsetReset === 'earliest' || offsetReset === 'latest'
 }
 
-/** Whether to wait for a missing topic to be created. @throws ConfigError if `missingTopic` is invalid */
+/** Whether to wait for a missing topic to be created. */
 export function shouldWaitForTopics(missingTopic: MissingTopic | undefined, isEndless: boolean): boolean {
-  if (missingTopic === undefined) return isEndless
-  if (missingTopic === 'wait' || missingTopic === 'error') return missingTopic === 'wait'
-  throw new ConfigError(`missingTopic must be 'wait' or 'error', not ${JSON.stringify(missingTopic)}`)
+  return missingTopic === undefined ? isEndless : missingTopic === 'wait'
 }

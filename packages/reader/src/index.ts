@@ -1,7 +1,10 @@
 export { CallerContext } from './caller-context.ts'
 export {
-  CONSUMER_OPTION_NAMES,
-  READ_OPTION_NAMES,
+  ASSIGN_OPTIONS,
+  ASSIGNMENT_OPTIONS,
+  OTHER_CONSUMER_NAMES,
+  READ_OPTIONS,
+  SCHEDULER_OPTIONS,
   resolveConsumerOptions,
   shouldWaitForTopics,
   type Assignment,
@@ -12,7 +15,7 @@ export {
   type ResolvedConsumerOptions,
   type SchedulerOptions,
 } from './consumer-options.ts'
-export { checkUnfinishedOption, type Unfinished } from './delivery/unfinished.ts'
+export type { Unfinished } from './delivery/unfinished.ts'
 export { needsValidation, createValidatedMessage } from './delivery/validated-messages.ts'
 export { WriterSchemas } from './delivery/writer-schemas.ts'
 export {
@@ -23,10 +26,9 @@ export {
 } from './errors.ts'
 export type { PartitionCursor } from './fetch/partition-cursor.ts'
 export {
-  GROUP_OPTION_NAMES,
-  SUBSCRIBE_OPTION_NAMES,
+  MEMBER_OPTIONS,
+  SUBSCRIBE_OPTIONS,
   commitModeOf,
-  requireSubscribeOptions,
   resolveGroupOptions,
   type GroupOptions,
   type ResolvedGroupOptions,

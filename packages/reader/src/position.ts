@@ -1,4 +1,5 @@
 /** Positions in a partition, as applications name them and as readers keep them. */
+import { isObject } from '@millrace/base'
 import { ConfigError } from '@millrace/client'
 
 /** A position in a partition: an offset, the first record at or after a timestamp, or the start or end of the log. */
@@ -8,17 +9,17 @@ export type Position =
   | { readonly offset: number }
   | { readonly timestamp: number | Date }
 
+export function isPosition(position: unknown): boolean {
+  if (!isObject(position)) return position === 'earliest' || position === 'latest'
+  // If a position has both an offset and a timestamp, as `listOffsets` results do, check the offset: readers use that.
+  return 'offset' in position
+    ? Number.isSafeInteger(position['offset']) && Number(position['offset']) >= 0
+    : Number.isSafeInteger(Number(position['timestamp']))
+}
+
 /** @throws ConfigError */
 export function parsePosition(option: string, position: Position): Position {
-  if (position === 'earliest' || position === 'latest') return position
-  if (typeof position === 'object' && position !== null) {
-    // If a position has both an offset and a timestamp, as `listOffsets` results do, check the offset: readers use that.
-    const isValid =
-      'offset' in position
-        ? Number.isSafeInteger(position.offset) && position.offset >= 0
-        : Number.isSafeInteger(Number(position.timestamp))
-    if (isValid) return position
-  }
+  if (isPosition(position)) return position
   const names = option === 'until' ? "'end'" : "'earliest', 'latest'"
   const given = JSON.stringify(position)
   throw new ConfigError(`${option} must be ${names}, { offset } or { timestamp }, not ${given}`)

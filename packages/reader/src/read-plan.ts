@@ -2,7 +2,7 @@
 import { ConfigError, type Serde } from '@millrace/client'
 import { shouldWaitForTopics } from './consumer-options.ts'
 import type { ReadOptions } from './consumer-options.ts'
-import { checkUnfinishedOption, type Unfinished } from './delivery/unfinished.ts'
+import type { Unfinished } from './delivery/unfinished.ts'
 import { PartitionCursor } from './fetch/partition-cursor.ts'
 import type { FetcherOptions } from './fetch/fetcher-options.ts'
 import type { PartitionSource } from './partition-source.ts'
@@ -55,7 +55,6 @@ export function createReadPlan<Key, Value>(
   { from, until: givenUntil, partitions, missingTopic, unfinished, signal, tracing }: ReadOptions,
   waitTimeout: WaitTimeout,
 ): ReaderPlan<Key, Value> {
-  checkUnfinishedOption(unfinished)
   const serdes = serdesByTopic('read', topics)
   const names = [...serdes.keys()]
   const until = parseUntil(givenUntil)

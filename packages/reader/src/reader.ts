@@ -1,13 +1,6 @@
 /** Reads whole topics or assigned partitions. It prefetches only while the application is iterating. */
 import { ZERO_UUID } from '@millrace/base'
-import {
-  abortable,
-  ClosedError,
-  ConfigError,
-  partitionName,
-  rejectListener,
-  warnOfUnknownOptions,
-} from '@millrace/client'
+import { abortable, ClosedError, ConfigError, partitionName, rejectListener } from '@millrace/client'
 import type { Cluster, TopicPartition } from '@millrace/client'
 import type { ResolvedConsumerOptions } from './consumer-options.ts'
 import type { Position } from './position.ts'
@@ -247,7 +240,6 @@ export class Reader<
    * @example await reader.pipeTo(createWriteStream('orders.log', { flags: 'a' }), { map: ({ value }) => value + '\n' })
    */
   async pipeTo(sink: Sink | SinkFactory, options: PipeOptions<Item> = {}): Promise<void> {
-    warnOfUnknownOptions(this.#cluster.warnings, 'pipeTo', options, { map: true, rotateMs: true, end: true })
     const pipe = new StreamPipe(sink, options)
     const hooks = this.#createIterationHooks()
     const messages = messageIterator(this.#delivery, hooks)

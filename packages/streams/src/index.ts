@@ -23,6 +23,5 @@ export type {
   ScheduledMessage,
   ScheduleStatus,
 } from './schedule/scheduled-messages.ts'
-export { resolveStateSettings, STATE_OPTION_NAMES } from './task/state-plan.ts'
 export { store } from './steps/store.ts'
 export { stream, type Stream } from './stream.ts'

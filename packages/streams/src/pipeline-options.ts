@@ -1,7 +1,10 @@
 /** What applications pass to, and get from, the steps of a `stream`. */
+import { anything, callback, int, listOf, oneOf, type OptionTable, required, text, withDefault } from '@millrace/base'
 import type { Serde } from '@millrace/client'
 import type { Attempt, Output, Store } from '@millrace/handlers'
+import { AGGREGATION_OPTIONS, PAIRING_OPTIONS, STATE_OPTIONS, SUM_OPTIONS, WINDOWED_OPTIONS } from './state-options.ts'
 import type { Aggregation, JoinOptions, StateAttempt, Timer, WindowedOptions } from './state-options.ts'
+import { duration, GRACE_OPTION } from './steps/option-checks.ts'
 
 /** A record in a pipeline. */
 export interface StreamRecord<Key, Value> {
@@ -37,14 +40,23 @@ export interface PipelineOptions extends Omit<WindowedOptions<unknown>, 'time' |
   readonly onLate?: ((record: LateRecord, output: Output, attempt: Attempt) => unknown) | undefined
 }
 
+export const PIPELINE_OPTIONS = {
+  ...WINDOWED_OPTIONS,
+  removedSteps: listOf(text(), "a list of steps' names"),
+} satisfies OptionTable<PipelineOptions>
+
 /** Options of `stream`, and of a table. */
 export interface SourceOptions<Item> {
   /** A message's event time. Default: the time that an upstream run gave it, or else its timestamp. */
   readonly time?: ((message: Item) => number | Date) | undefined
 }
 
+export const SOURCE_OPTIONS = { time: STATE_OPTIONS.time } satisfies OptionTable<SourceOptions<never>>
+
 /** With `event-time`, records wait until the watermark has passed them. With `arrival`, partitions interleave in any order. */
 type RecordOrder = 'event-time' | 'arrival'
+
+const ORDER_OPTION = oneOf(['event-time', 'arrival'])
 
 /** Options of a stream's `keyBy`. */
 export interface KeyByOptions<Key, KeyInput = Key> {
@@ -52,11 +64,15 @@ export interface KeyByOptions<Key, KeyInput = Key> {
   readonly serde: Serde<Key, KeyInput>
 }
 
+export const KEY_BY_OPTIONS = { serde: anything() } satisfies OptionTable<KeyByOptions<never>>
+
 /** Options of a stream's `map` with a name. */
 export interface MapOptions {
   /** How many calls may run at once in each partition. */
   readonly concurrency: number
 }
+
+export const MAP_OPTIONS = { concurrency: required(int(1, 10_000)) } satisfies OptionTable<MapOptions>
 
 /** Options of a stream's `deduplicate`. */
 export interface DeduplicateOptions<Item> {
@@ -70,11 +86,20 @@ export interface DeduplicateOptions<Item> {
   readonly order?: RecordOrder | undefined
 }
 
+export const DEDUPLICATE_OPTIONS = {
+  id: required(callback('a function, such as ({ value }) => value.eventId')),
+  withinMs: required(duration(0)),
+  graceMs: GRACE_OPTION,
+  order: ORDER_OPTION,
+} satisfies OptionTable<DeduplicateOptions<never>>
+
 /** Options of a stream's `aggregate`. */
 export interface StreamAggregateOptions<Item, Sum> extends Aggregation<Item, Sum> {
   /** Choose `event-time` if the result of `add` depends on the order of records. Default `arrival`. */
   readonly order?: RecordOrder | undefined
 }
+
+export const STREAM_AGGREGATE_OPTIONS = { ...AGGREGATION_OPTIONS, order: ORDER_OPTION } satisfies OptionTable<StreamAggregateOptions<never, never>>
 
 /** Options of a stream's `aggregate` without a window. */
 export interface TotalOptions<Item, Sum> extends Pick<
@@ -87,6 +112,8 @@ export interface TotalOptions<Item, Sum> extends Pick<
   readonly graceMs?: number | undefined
 }
 
+export const TOTAL_OPTIONS = { ...SUM_OPTIONS, window: anything(), order: ORDER_OPTION, graceMs: GRACE_OPTION } satisfies OptionTable<TotalOptions<never, never>>
+
 /** Options of a stream's `join`. */
 export interface StreamJoinOptions<Left, Right, Result, Kind> extends Pick<
   JoinOptions<never, never, never, Kind>,
@@ -95,6 +122,8 @@ export interface StreamJoinOptions<Left, Right, Result, Kind> extends Pick<
   /** Makes the result from the values of a pair. */
   readonly combine: (left: Left, right: Kind extends 'left' ? Right | null : Right) => Result
 }
+
+export const STREAM_JOIN_OPTIONS = { ...PAIRING_OPTIONS } satisfies OptionTable<StreamJoinOptions<never, never, never, 'inner' | 'left'>>
 
 /** Options of a stream's `joinTable`. `time` gives the time from which a row is valid. */
 export interface TableJoinOptions<Value, RowMessage, Row, Result, Kind> extends SourceOptions<RowMessage> {
@@ -112,6 +141,16 @@ export interface TableJoinOptions<Value, RowMessage, Row, Result, Kind> extends 
   /** How long a row is kept after it was replaced. A record that needs an older row is late. Default: 35 days. */
   readonly historyMs?: number | undefined
 }
+
+export const TABLE_JOIN_OPTIONS = {
+  ...SOURCE_OPTIONS,
+  combine: required(callback('a function, such as (usage, plan) => usage.units * plan.price')),
+  kind: PAIRING_OPTIONS.kind,
+  graceMs: GRACE_OPTION,
+  idleMs: duration(0),
+  // The default is longer than a month, so that a record whose monthly window is open finds its row.
+  historyMs: withDefault(duration(0), 35 * 24 * 3_600_000),
+} satisfies OptionTable<TableJoinOptions<never, never, never, never, 'inner' | 'left'>>
 
 /** The second argument of the handlers of a stream's `process`. */
 export interface ProcessContext<Result> extends Omit<StateAttempt, 'origin'> {
@@ -134,3 +173,11 @@ export interface ProcessOptions<Key, Value, Result> {
   /** How long records wait for older ones, with the order `event-time`. Still older ones are handled at once. Default 1,000. */
   readonly graceMs?: number | undefined
 }
+
+export const PROCESS_OPTIONS = {
+  stores: anything(),
+  onRecord: required(callback('a function, such as ({ value }, { state, emit }) => …')),
+  onTimer: callback('a function, such as ({ key, name }, { state, emit }) => …'),
+  order: ORDER_OPTION,
+  graceMs: GRACE_OPTION,
+} satisfies OptionTable<ProcessOptions<never, never, never>>

@@ -1,33 +1,28 @@
 /** Builds a run's route from the arguments of a consumer's method. For a stateful run, that includes its stages. */
 import { changelogTopicOf } from '@millrace/base'
-import { ConfigError, raw, warnOfUnknownOptions } from '@millrace/client'
-import type { Cluster } from '@millrace/client'
-import {
-  planRoute,
-  requireTopicName,
-  resolveTransformSettings,
-  TRANSFORM_OPTION_NAMES,
-} from '@millrace/handlers'
+import { ConfigError, raw } from '@millrace/client'
+import { planRoute, requireTopicName, resolveTransformSettings } from '@millrace/handlers'
 import type { PlannedRoute, Route, RunArguments } from '@millrace/handlers'
-import { parseSubscription } from '@millrace/reader'
+import { parseSubscription, SCHEDULER_OPTIONS } from '@millrace/reader'
 import type { ResolvedGroupOptions } from '@millrace/reader'
+import { PIPELINE_OPTIONS } from './pipeline-options.ts'
 import type { PipelineOptions } from './pipeline-options.ts'
 import { StagePlanner } from './stage-planner.ts'
 import type { Branch } from './stage-planner.ts'
-import type { AggregateOptions, JoinOptions, StateHandler, TransformOptions } from './state-options.ts'
-import { JOIN_OPTIONS, JoinStep } from './steps/join-step.ts'
+import { AGGREGATE_OPTIONS, JOIN_OPTIONS, TRANSFORM_OPTIONS } from './state-options.ts'
+import type { AggregateOptions, StateHandler, TransformOptions } from './state-options.ts'
+import { JoinStep } from './steps/join-step.ts'
 import type { AnyJoinOptions } from './steps/join-step.ts'
 import { KeyedStep } from './steps/keyed-step.ts'
-import { requireFunction } from './steps/option-checks.ts'
 import { SinkStep } from './steps/stateless-steps.ts'
-import { AGGREGATE_OPTIONS, WINDOW_OPTIONS, WindowStep } from './steps/window-step.ts'
+import { WindowStep } from './steps/window-step.ts'
 import { Stream } from './stream.ts'
 import { RunState } from './task/run-state.ts'
-import { resolveStateSettings, STATE_OPTION_NAMES } from './task/state-plan.ts'
+import { resolveStateSettings } from './task/state-plan.ts'
 import type { StatePlan } from './task/state-plan.ts'
 import { PIPELINE_POLICY } from './task/task-policy.ts'
 import { StatelessSink } from './task/stateless-sink.ts'
-import { resolveTimeSettings, TIME_OPTION_NAMES } from './time/time-settings.ts'
+import { resolveTimeSettings } from './time/time-settings.ts'
 
 export interface RunCall extends Omit<RunArguments, 'subscription'> {
   /** Topics, or the ends of a pipeline. */
@@ -38,22 +33,7 @@ type AnyOptions = TransformOptions<unknown, unknown> &
   AggregateOptions<unknown, unknown, unknown> &
   AnyJoinOptions
 
-/** The options that a method has besides those that all share: of a run, of its output, and of its state and time. */
-type OwnOptions<Options> = Record<
-  Exclude<keyof Options, Exclude<keyof TransformOptions<unknown, unknown>, 'time' | 'stores' | 'onTimer'>>,
-  true
->
-
-const OPTIONS_BY_METHOD = {
-  transform: { time: true, stores: true, onTimer: true } satisfies OwnOptions<TransformOptions<never, never>>,
-  aggregate: { time: true, to: true, onLate: true, by: true, ...AGGREGATE_OPTIONS } satisfies OwnOptions<
-    AggregateOptions<never, never, never>
-  >,
-  join: { time: true, to: true, onLate: true, ...JOIN_OPTIONS } satisfies OwnOptions<
-    JoinOptions<never, never, never>
-  >,
-  pipeline: { onLate: true, removedSteps: true } satisfies OwnOptions<PipelineOptions>,
-}
+const OPTIONS_BY_METHOD = { transform: TRANSFORM_OPTIONS, aggregate: AGGREGATE_OPTIONS, join: JOIN_OPTIONS, pipeline: PIPELINE_OPTIONS }
 
 /** The default `concurrency` of a pipeline with a concurrent `map`, whose partitions would otherwise take turns. */
 const CONCURRENT_MAP_PARTITIONS = 64
@@ -75,7 +55,6 @@ const UNKNOWN_SERDES: ReturnType<Route['serdesOf']> = {
 export function planRun(
   call: RunCall,
   given: ResolvedGroupOptions,
-  cluster: Cluster,
 ): { route: PlannedRoute; group: ResolvedGroupOptions } {
   const { method } = call
   const options = call.options as AnyOptions
@@ -83,17 +62,11 @@ export function planRun(
   const subscription =
     method === 'pipeline' ? planPipeline(planner, call) : parseSubscription(method, call.topics as string)
   if (method === 'run' || method === 'runBatches' || method === 'work')
-    return { route: planRoute({ ...call, subscription }, given, cluster), group: given }
+    return { route: planRoute({ ...call, subscription }, given), group: given }
   if (typeof options !== 'object' || (options as unknown) === null)
     throw new ConfigError(
       `${method} takes ${method === 'join' ? 'two topics' : 'a topic'}, and then an object of options`,
     )
-  const names = [
-    ...TRANSFORM_OPTION_NAMES,
-    ...TIME_OPTION_NAMES,
-    ...STATE_OPTION_NAMES,
-    ...Object.keys(OPTIONS_BY_METHOD[method]),
-  ]
   const waitsForCalls = planner.stages.some(({ stores }) => stores.some(({ step }) => step.isDueAtOnce))
   const concurrency = options.concurrency ?? (waitsForCalls ? CONCURRENT_MAP_PARTITIONS : undefined)
   const run = {
@@ -101,7 +74,7 @@ export function planRun(
     subscription,
     options: concurrency === undefined ? options : { ...options, concurrency },
   }
-  const route = { ...planRoute(run, given, cluster, names), isTransform: true }
+  const route = { ...planRoute(run, given, OPTIONS_BY_METHOD[method]), isTransform: true }
   const settings = { ...resolveTransformSettings(options), ...resolveTimeSettings(options) }
   const group = { ...given, commitIntervalMs: settings.commitIntervalMs }
   if (method === 'transform' && isStateless(options))
@@ -114,7 +87,6 @@ export function planRun(
     planSingleStep(planner, sources, call)
     planner.finish()
   }
-  if (method === 'aggregate') warnOfUnknownOptions(cluster.warnings, 'window', options.window, WINDOW_OPTIONS)
   const plan = createStatePlan(planner, call, route, given.group)
   const topics = plan.stages.flatMap(({ inputs }) => inputs.map(({ topic }) => topic))
   // The repartition topic of `by` holds the records of the input, and so uses its serdes.
@@ -150,7 +122,6 @@ function planSingleStep(planner: StagePlanner, sources: readonly Branch[], call:
   const { stores, onTimer, by, to } = options
   if (call.method === 'transform') {
     const handler = call.handler as StateHandler<unknown, unknown>
-    if (onTimer !== undefined) requireFunction('onTimer', onTimer, '({ key, name }, output, { state }) => …')
     const step = new KeyedStep('', {
       stores,
       onRecord: (message, attempt) => handler(message, attempt.output, attempt),
@@ -179,8 +150,6 @@ function createStatePlan(
   const options = call.options as AnyOptions
   const { onLate, onTimer, time, stores = [] } = options
   const { removedSteps = [] } = call.options as PipelineOptions
-  if (!Array.isArray(removedSteps)) throw new ConfigError("removedSteps must be a list of steps' names")
-  if (onLate !== undefined) requireFunction('onLate', onLate, '(message, output) => output.send(…)')
   for (const stage of stages) {
     const own = [stage.checkpointStore, ...stage.stores.map(({ changelog }) => changelog)].map((name) =>
       changelogTopicOf(group, name),
@@ -214,7 +183,7 @@ function createStatePlan(
 /** @throws ConfigError for an option that needs state */
 function isStateless(options: AnyOptions): boolean {
   if (options.stores !== undefined || options.onTimer !== undefined) return false
-  const given = STATE_OPTION_NAMES.find((name) => options[name as keyof AnyOptions] !== undefined)
+  const given = Object.keys(SCHEDULER_OPTIONS).find((name) => options[name as keyof AnyOptions] !== undefined)
   if (given === undefined) return true
   throw new ConfigError(`${given} is for a transform with state: give stores or onTimer too, or leave it out`)
 }

@@ -12,7 +12,6 @@ import type { KeyedTopic, KeyNeighbors } from './steps/key-encoder.ts'
 import { addLink } from './steps/branch-step.ts'
 import type { Envelope } from './steps/envelope.ts'
 import { KeyedStep } from './steps/keyed-step.ts'
-import { requireFunction } from './steps/option-checks.ts'
 import { ForwardedStep, RepartitionStep } from './steps/repartition.ts'
 import { toPipelineStore } from './steps/stage.ts'
 import type { Stage, StageInput } from './steps/stage.ts'
@@ -69,7 +68,6 @@ export class StagePlanner {
 
   /** @throws ConfigError */
   source(topic: ConsumedTopic<unknown, unknown>, { time, isTable, idleMs }: TimeSource): Branch {
-    if (time !== undefined) requireFunction('time', time, '({ value }) => value.createdAt')
     const known = this.#sourceBranches.get(topic.name)
     if (known !== undefined) {
       requireSameSource(

@@ -1,7 +1,13 @@
 /** What applications pass to, and get from, `Consumer.transform`, `Consumer.aggregate` and `Consumer.join`. */
+import { anything, callback, flag, listOf, nested, oneOf, type OptionTable, required, text, withDefault } from '@millrace/base'
 import type { Serde, Topic } from '@millrace/client'
+import { OUTPUT_OPTIONS, RUN_OPTIONS, TOPIC_OPTION } from '@millrace/handlers'
 import type { Attempt, Output, OutputOptions, RunOptions, Store, WindowResult } from '@millrace/handlers'
+import { SCHEDULER_OPTIONS } from '@millrace/reader'
 import type { ConsumedTopic, Message, MessageOf } from '@millrace/reader'
+import { IDLE_MS_DEFAULT } from './core/producer-clock.ts'
+import { CALENDAR_UNITS, WEEKDAYS } from './steps/calendar-windows.ts'
+import { duration, durationOrInfinity, GRACE_OPTION } from './steps/option-checks.ts'
 
 /** Reads and writes the current key's values in the stores. Changes take effect only if the attempt succeeds. */
 export interface KeyState {
@@ -66,6 +72,16 @@ export interface StateOptions<Item> {
   readonly stateDirectory?: string | undefined
 }
 
+export const STATE_OPTIONS = {
+  ...SCHEDULER_OPTIONS,
+  time: callback('a function, such as ({ value }) => value.createdAt'),
+  idleMs: withDefault(durationOrInfinity(0), IDLE_MS_DEFAULT),
+  futureMaxMs: withDefault(durationOrInfinity(0), 3_600_000),
+  timestamps: oneOf(['write-time', 'event-time'], 'write-time'),
+  timeHeader: flag(true),
+  outputs: listOf(TOPIC_OPTION, 'a list of topics'),
+} satisfies OptionTable<StateOptions<never>>
+
 /** The options that give a transform state. */
 interface KeyedStateOptions<Key, Item> extends StateOptions<Item> {
   /** The stores that the handlers use; at most 16. */
@@ -97,6 +113,13 @@ export interface WindowedOptions<Item>
   /** Called for each late record. Its output is written exactly once. Default: write the record to `store.GROUP._late`. */
   readonly onLate?: ((message: Item, output: Output, attempt: Attempt) => unknown) | undefined
 }
+
+export const WINDOWED_OPTIONS = {
+  ...RUN_OPTIONS,
+  ...OUTPUT_OPTIONS,
+  ...STATE_OPTIONS,
+  onLate: callback('a function, such as (message, output) => output.send(…)'),
+} satisfies OptionTable<WindowedOptions<never>>
 
 interface WindowLateness {
   /** The grace period: how long after its end, in event time, a window waits for records before its result. Default 1,000. */
@@ -135,6 +158,17 @@ export interface CalendarWindow extends WindowLateness {
     | undefined
 }
 
+export const WINDOW_OPTIONS = {
+  sizeMs: duration(1),
+  advanceMs: duration(1),
+  gapMs: duration(1),
+  calendar: oneOf(CALENDAR_UNITS),
+  timeZone: text('UTC'),
+  weekStart: oneOf(WEEKDAYS, 'monday'),
+  graceMs: GRACE_OPTION,
+  allowedLatenessMs: withDefault(duration(0), 0),
+} satisfies OptionTable<TimeWindows & SessionWindows & CalendarWindow>
+
 /** How records are aggregated in windows. */
 export interface Aggregation<Item, Sum> {
   /** `{ sizeMs }`, `{ sizeMs, advanceMs }`, `{ gapMs }` or `{ calendar, timeZone }`, each with optional `graceMs` and `allowedLatenessMs`. */
@@ -151,6 +185,20 @@ export interface Aggregation<Item, Sum> {
   readonly emit?: 'final' | 'updates' | undefined
 }
 
+/** The options that aggregates have with and without a window. */
+export const SUM_OPTIONS = {
+  initial: required(callback('a function, such as () => 0')),
+  add: required(callback('a function, such as (count) => count + 1')),
+  serde: anything(),
+}
+
+export const AGGREGATION_OPTIONS = {
+  ...SUM_OPTIONS,
+  window: required(nested(WINDOW_OPTIONS, '{ sizeMs }, { sizeMs, advanceMs }, { gapMs } or { calendar, timeZone }')),
+  merge: callback('a function, such as (earlier, later) => earlier + later'),
+  emit: oneOf(['final', 'updates']),
+} satisfies OptionTable<Aggregation<never, never>>
+
 /** Options of `consumer.aggregate`. */
 export interface AggregateOptions<Key, Value, Sum>
   extends WindowedOptions<Message<Key, Value>>, Aggregation<Message<Key, Value>, Sum> {
@@ -159,6 +207,13 @@ export interface AggregateOptions<Key, Value, Sum>
   /** The output topic. Results have the key that they were grouped by. With a topic name, values are written as JSON. */
   readonly to: string | Topic<unknown, unknown, never, WindowResult<NoInfer<Sum>>>
 }
+
+export const AGGREGATE_OPTIONS = {
+  ...WINDOWED_OPTIONS,
+  ...AGGREGATION_OPTIONS,
+  by: anything(),
+  to: anything(),
+} satisfies OptionTable<AggregateOptions<never, never, never>>
 
 /** A side of a join: a typed topic, or a name. */
 export type JoinedTopic = string | ConsumedTopic<unknown, unknown>
@@ -189,6 +244,20 @@ export interface JoinOptions<
   readonly to: string | Topic<unknown, unknown, never, Result>
 }
 
+/** The options that `Consumer.join` and `Stream.join` have in common. */
+export const PAIRING_OPTIONS = {
+  withinMs: required(duration(0)),
+  graceMs: GRACE_OPTION,
+  kind: oneOf(['inner', 'left'], 'inner'),
+  combine: required(callback('a function, such as (order, payment) => ({ order, payment })')),
+}
+
+export const JOIN_OPTIONS = {
+  ...WINDOWED_OPTIONS,
+  ...PAIRING_OPTIONS,
+  to: anything(),
+} satisfies OptionTable<JoinOptions<never, never, never, 'inner' | 'left'>>
+
 /** Handles one message and sends results to `output`. The attempt fails if the function throws or rejects. */
 export type TransformHandler<Key, Value, Item = Message<Key, Value>> = (
   message: Item,
@@ -206,3 +275,11 @@ export type StateHandler<Key, Value, Item = Message<Key, Value>> = (
 /** Options of `consumer.transform`. */
 export interface TransformOptions<Key, Value, Item = Message<Key, Value>>
   extends RunOptions<Key, Value, Item>, OutputOptions, KeyedStateOptions<Key, Item> {}
+
+export const TRANSFORM_OPTIONS = {
+  ...RUN_OPTIONS,
+  ...OUTPUT_OPTIONS,
+  ...STATE_OPTIONS,
+  stores: anything(),
+  onTimer: callback('a function, such as ({ key, name }, output, { state }) => …'),
+} satisfies OptionTable<TransformOptions<never, never>>

@@ -1,9 +1,10 @@
 /** The builder of pipelines. A `Stream` only describes steps, so several runs can use the same one. */
-import { ConfigError, rejectUnknownOptions } from '@millrace/client'
+import { checkOptions, ConfigError } from '@millrace/client'
 import type { SkipOverloadIf, Topic } from '@millrace/client'
 import type { WindowResult } from '@millrace/handlers'
 import { parseSubscription } from '@millrace/reader'
 import type { ConsumedTopic, Message } from '@millrace/reader'
+import { DEDUPLICATE_OPTIONS, KEY_BY_OPTIONS, MAP_OPTIONS, PROCESS_OPTIONS, SOURCE_OPTIONS, STREAM_AGGREGATE_OPTIONS, STREAM_JOIN_OPTIONS, TABLE_JOIN_OPTIONS, TOTAL_OPTIONS } from './pipeline-options.ts'
 import type {
   DeduplicateOptions,
   KeyByOptions,
@@ -17,18 +18,18 @@ import type { StreamJoinOptions, StreamRecord, TableJoinOptions } from './pipeli
 import type { Branch, StagePlanner } from './stage-planner.ts'
 import { ConcurrentMapStep } from './steps/concurrent-map-step.ts'
 import { DeduplicateStep } from './steps/deduplicate-step.ts'
-import { JOIN_OPTIONS, JoinStep } from './steps/join-step.ts'
+import { JoinStep } from './steps/join-step.ts'
 import type { AnyJoinOptions } from './steps/join-step.ts'
 import { KeyedStep } from './steps/keyed-step.ts'
 import type { KeyedHandlers } from './steps/keyed-step.ts'
-import { requireDuration, requireFunction, resolveChoice } from './steps/option-checks.ts'
+import { requireFunction } from './steps/option-checks.ts'
 import { SortStep } from './steps/sort-step.ts'
 import { FunctionStep, MergeStep, SinkStep } from './steps/stateless-steps.ts'
 import type { Step } from './steps/step.ts'
 import { TableJoinStep } from './steps/table-join-step.ts'
 import type { AnyTableJoinOptions } from './steps/table-join-step.ts'
 import { TotalStep } from './steps/total-step.ts'
-import { AGGREGATE_OPTIONS, WINDOW_OPTIONS, WindowStep } from './steps/window-step.ts'
+import { WindowStep } from './steps/window-step.ts'
 import type { AnyAggregation } from './steps/window-step.ts'
 
 type Plan = (planner: StagePlanner) => Branch
@@ -39,8 +40,6 @@ type SinkTopic<Key, Value> = Topic<unknown, unknown, Key, Value> & {
   readonly key: { readonly encode: (key: Key) => unknown }
   readonly value: { readonly encode: (value: Value) => unknown }
 }
-
-const ORDERS = ['event-time', 'arrival'] as const
 
 /**
  * Begins a pipeline with the records of a topic. Run it with `consumer.pipeline`.
@@ -58,7 +57,7 @@ export function stream<Key = Buffer | null, Value = Buffer | null>(
   topic: string | ConsumedTopic<Key, Value>,
   options: SourceOptions<Message<NoInfer<Key>, NoInfer<Value>>> = {},
 ): Stream<Key, Value> {
-  requireKnownOptions('stream', options, { time: true })
+  checkOptions('stream', SOURCE_OPTIONS, options)
   const source = requireOneTopic('stream', topic)
   return new Stream((planner) => planner.source(source, { time: options.time, isTable: false }))
 }
@@ -125,7 +124,7 @@ export class Stream<Key, Value> {
     if (!hasOptions) return this.#append(() => new FunctionStep('map', first as () => unknown))
     const name = first as string
     return this.#appendNamed('map with concurrency', name, (planner, branch) => {
-      requireKnownOptions('map', options, { concurrency: true })
+      checkOptions('map', MAP_OPTIONS, options)
       return planner.add(new ConcurrentMapStep(name, valueOf as () => unknown, options!.concurrency), branch)
     })
   }
@@ -150,7 +149,7 @@ export class Stream<Key, Value> {
     options: Partial<KeyByOptions<unknown, never>> = {},
   ): unknown {
     return this.#appendNamed('keyBy', name, (planner, branch) => {
-      requireKnownOptions('keyBy', options, { serde: true })
+      checkOptions('keyBy', KEY_BY_OPTIONS, options)
       return planner.repartition(name, keyOf, branch, options.serde)
     })
   }
@@ -170,7 +169,7 @@ export class Stream<Key, Value> {
   /** Keeps only the first of a key's records with the same id. */
   deduplicate(name: string, options: DeduplicateOptions<StreamRecord<Key, Value>>): Stream<Key, Value> {
     return this.#appendNamed('deduplicate', name, (planner, branch) => {
-      requireKnownOptions('deduplicate', options, { id: true, withinMs: true, graceMs: true, order: true })
+      checkOptions('deduplicate', DEDUPLICATE_OPTIONS, options)
       const order = options.order ?? (branch.isInterleaved ? 'event-time' : 'arrival')
       return planner.add(
         new DeduplicateStep(name, options),
@@ -200,19 +199,11 @@ export class Stream<Key, Value> {
   ): Stream<Key, unknown> {
     return this.#appendNamed('aggregate', name, (planner, branch) => {
       if (!hasWindow(options)) {
-        requireKnownOptions('aggregate without a window', options, {
-          window: true,
-          initial: true,
-          add: true,
-          serde: true,
-          order: true,
-          graceMs: true,
-        })
+        checkOptions('aggregate without a window', TOTAL_OPTIONS, options)
         const input = ordered(planner, branch, name, options.order ?? 'arrival', options.graceMs)
         return planner.add(new TotalStep(name, options), input)
       }
-      requireKnownOptions('aggregate', options, { ...AGGREGATE_OPTIONS, order: true })
-      requireKnownOptions('window', options.window, WINDOW_OPTIONS)
+      checkOptions('aggregate', STREAM_AGGREGATE_OPTIONS, options)
       const input = ordered(planner, branch, name, options.order ?? 'arrival', options.window.graceMs)
       // Sorted records have already waited for the grace period.
       const window = input === branch ? options.window : { ...options.window, graceMs: 0 }
@@ -228,7 +219,7 @@ export class Stream<Key, Value> {
   ): Stream<Key, Result> {
     const add: AddNamed = (planner, branch) => {
       const right = requireStream('join', other).#plan(planner)
-      requireKnownOptions('join', options, JOIN_OPTIONS)
+      checkOptions('join', STREAM_JOIN_OPTIONS, options)
       const sides = planner.colocate(name, branch, right)
       const leadMs = sides[0].isHeld ? Math.max(0, sides[0].lagMs - sides[1].lagMs) : 0
       return planner.add(new JoinStep(name, options as AnyJoinOptions, { leadMs }), ...sides)
@@ -243,18 +234,11 @@ export class Stream<Key, Value> {
     options: TableJoinOptions<Value, Message<Key, NonNullable<Row>>, NonNullable<Row>, Result, Kind>,
   ): Stream<Key, Result> {
     const add: AddNamed = (planner, branch) => {
-      requireKnownOptions('joinTable', options, {
-        combine: true,
-        kind: true,
-        graceMs: true,
-        historyMs: true,
-        time: true,
-        idleMs: true,
-      })
+      checkOptions('joinTable', TABLE_JOIN_OPTIONS, options)
       const source = planner.source(requireOneTopic('joinTable', table), {
         time: options.time,
         isTable: true,
-        idleMs: options.idleMs === undefined ? undefined : requireDuration('idleMs', options.idleMs),
+        idleMs: options.idleMs,
       })
       const [records, rows] = planner.colocate(name, branch, source)
       const buffer = new SortStep(name, options.graceMs)
@@ -272,16 +256,7 @@ export class Stream<Key, Value> {
   /** A step of your own, with state and timers for each key. `Result` is the type of the values that it emits. */
   process<Result = never>(name: string, options: ProcessOptions<Key, Value, Result>): Stream<Key, Result> {
     return this.#appendNamed('process', name, (planner, branch) => {
-      requireKnownOptions('process', options, {
-        stores: true,
-        onRecord: true,
-        onTimer: true,
-        order: true,
-        graceMs: true,
-      })
-      requireFunction('onRecord', options.onRecord, '({ value }, { state, emit }) => …')
-      if (options.onTimer !== undefined)
-        requireFunction('onTimer', options.onTimer, '({ key, name }, { state, emit }) => …')
+      checkOptions('process', PROCESS_OPTIONS, options)
       return planner.add(
         new KeyedStep(name, options as KeyedHandlers),
         ordered(planner, branch, name, options.order, options.graceMs),
@@ -337,10 +312,10 @@ function ordered(
   planner: StagePlanner,
   branch: Branch,
   name: string,
-  order: unknown,
+  order: string | undefined,
   graceMs: number | undefined,
 ): Branch {
-  return resolveChoice('order', order, ORDERS) === 'arrival'
+  return order === 'arrival'
     ? branch
     : planner.add(new SortStep(name, graceMs), branch)
 }
@@ -353,15 +328,4 @@ function requireOneTopic(
   if (serdes.size !== 1 || pattern !== null)
     throw new ConfigError(`${method} takes one topic. To read several, merge their streams`)
   return [...serdes.values()][0]!
-}
-
-/** A misspelt option, such as a time zone, would silently change the results. */
-function requireKnownOptions<Options>(
-  what: string,
-  options: Options | undefined,
-  known: Record<keyof NoInfer<Options>, true>,
-): void {
-  if (typeof options !== 'object' || options === null)
-    throw new ConfigError(`${what} needs an object with options: ${Object.keys(known).join(', ')}`)
-  rejectUnknownOptions<Options>(what, options, known)
 }

@@ -1,5 +1,5 @@
 /** Declares and validates the options of `webhook`. No error quotes a value, because any of them may hold a secret. */
-import { describeUnknownOption } from '@millrace/base'
+import { anything, callback, findOptionProblem, type OptionTable } from '@millrace/base'
 import { ConfigError } from '@millrace/client'
 
 /** The parts of a consumer's `Message` that a webhook reads. */
@@ -31,6 +31,13 @@ export interface WebhookOptions<Item = WebhookMessage> {
   readonly body?: ((message: Item) => unknown) | undefined
 }
 
+export const WEBHOOK_OPTIONS = {
+  url: anything(),
+  secret: anything(),
+  headers: anything(),
+  body: callback('a function, such as ({ value }) => value'),
+} satisfies OptionTable<WebhookOptions<never>>
+
 export interface Endpoint {
   readonly url: URL
   readonly keys: readonly Buffer[]
@@ -51,18 +58,13 @@ const RESERVED_HEADERS =
 export function resolveEndpoint(options: WebhookOptions<never>): Endpoint {
   if (typeof options !== 'object' || (options as unknown) === null)
     throw new ConfigError('webhook takes an object: webhook({ url, secret })')
-  const problem = describeUnknownOption('webhook', options, {
-    url: true,
-    secret: true,
-    headers: true,
-    body: true,
-  })
+  const problem = findOptionProblem('webhook', WEBHOOK_OPTIONS, options)
   if (problem !== null)
     throw new ConfigError(
-      `${problem} (options of the run come after it, as in run(topic, webhook({ url, secret }), { concurrency: 8 }))`,
+      Object.keys(options).every((name) => name in WEBHOOK_OPTIONS)
+        ? problem
+        : `${problem} (options of the run come after it, as in run(topic, webhook({ url, secret }), { concurrency: 8 }))`,
     )
-  if (options.body !== undefined && typeof options.body !== 'function')
-    throw new ConfigError('body must be a function, such as ({ value }) => value')
   const url = parseUrl(options.url)
   const secrets = parseSecrets(options.secret)
   const headers = parseHeaders(options.headers ?? {})

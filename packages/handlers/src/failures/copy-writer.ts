@@ -1,14 +1,6 @@
 /** Writes copies of records to retry and dead-letter topics, with the bytes of their keys, values and headers. */
 import { messageOf } from '@millrace/base'
-import {
-  abortable,
-  Admin,
-  BrokerError,
-  CLIENT_OPTION_NAMES,
-  ClosedError,
-  MillraceError,
-  type MillraceErrorCode,
-} from '@millrace/client'
+import { abortable, Admin, BrokerError, CLIENT_OPTIONS, ClosedError, MillraceError, type MillraceErrorCode } from '@millrace/client'
 import type { CallOptions, ClientOptions, Cluster, TopicMetadata } from '@millrace/client'
 import { Producer } from '@millrace/producer-client'
 import type { Compression, ScheduleOptions } from '@millrace/producer-client'
@@ -133,7 +125,7 @@ export function nextCompression(tried: Compression): Compression | null {
 
 /** Picks the consumer options that also apply to its internal clients, which share all their connections. */
 export function pickClientOptions(options: ClientOptions): ClientOptions {
-  const shared = CLIENT_OPTION_NAMES.map((name) => [name, options[name as keyof ClientOptions]])
+  const shared = Object.keys(CLIENT_OPTIONS).map((name) => [name, options[name as keyof ClientOptions]])
   const sharing = options.sharing && { ...options.sharing, includesProduce: true }
   return { ...(Object.fromEntries(shared) as ClientOptions), sharing }
 }

@@ -3,20 +3,11 @@ import { isUint8Array } from 'node:util/types'
 import { ConfigError } from '@millrace/client'
 import type { MessageHeader } from '@millrace/reader'
 import type { RecordCopy } from './copy-writer.ts'
-import type { DeadLetter, LetterEdit, RedriveOptions } from './dead-letter-types.ts'
+import type { DeadLetter, LetterEdit } from './dead-letter-types.ts'
 import { failureHeaders } from './failure-headers.ts'
 
 const EDITABLE_FIELDS = ['key', 'value', 'headers']
 const EXAMPLE = "edit: (letter) => ({ value: '…' })"
-
-export function validateEditOption({ edit, to }: RedriveOptions): void {
-  if (edit === undefined) return
-  if (typeof edit !== 'function') throw new ConfigError(`edit must be a function, such as ${EXAMPLE}`)
-  if (to === 'source')
-    throw new ConfigError(
-      "an edited dead letter goes only to its group: leave out to: 'source', or send a new record with a producer",
-    )
-}
 
 /** Appends the failure headers last, so that an edit can't change the origin. @throws ConfigError, or what `edit` throws */
 export function applyEdit(

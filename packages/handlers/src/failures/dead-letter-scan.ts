@@ -7,7 +7,7 @@ import { isWrittenByBroker, readFailure } from './failure-headers.ts'
 import type { DeadLetterOperation, StoredRecord } from './dead-letter-operation.ts'
 import type { OffsetRange } from './offset-set.ts'
 import { OriginRecords } from './origin-records.ts'
-import { isNonNegativeInteger, verifyProgressMatchesLog, takeSnapshot } from './redrive-progress.ts'
+import { verifyProgressMatchesLog, takeSnapshot } from './redrive-progress.ts'
 import type { DeadLetterSnapshot } from './redrive-progress.ts'
 
 /**
@@ -161,24 +161,6 @@ export class DeadLetterScan {
         : this.snapshot.progress.get(partition)?.done
     return done?.trim(range) ?? range
   }
-}
-
-export function validateSelection({ filter, at, after, until }: ListLettersOptions): void {
-  if (filter !== undefined && typeof filter !== 'function')
-    throw new ConfigError(
-      "filter must be a function, such as ({ failure }) => failure.exception === 'TypeError'",
-    )
-  if (until !== undefined && !Array.isArray(until))
-    throw new ConfigError("until must be a list of { partition, offset }, such as a plan's until")
-  if (at !== undefined) validateLocation('at', at)
-  if (after !== undefined) validateLocation('after', after)
-  for (const location of (until ?? []) as readonly LetterPlace[])
-    validateLocation('each entry of until', location)
-}
-
-export function validateLocation(what: string, location: LetterPlace): void {
-  if (isNonNegativeInteger(location?.partition) && isNonNegativeInteger(location.offset)) return
-  throw new ConfigError(`${what} must be { partition, offset }, with whole numbers from 0`)
 }
 
 /** @param original the record that a broker's dead letter refers to */

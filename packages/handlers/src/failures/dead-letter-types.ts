@@ -1,6 +1,9 @@
 /** The option and result types of `consumer.deadLetters` and `consumer.redrive`. */
+import { callback, custom, flag, isObject, listOf, oneOf, type Option, type OptionTable, text } from '@millrace/base'
+import { CALL_OPTIONS } from '@millrace/client'
 import type { CallOptions, TopicRef } from '@millrace/client'
 import type { Message, MessageHeader } from '@millrace/reader'
+import { TOPIC_OPTION } from '../run/run-options.ts'
 import type { Failure } from './failure-headers.ts'
 
 /** A record of a dead-letter topic. `topic`, `partition`, `offset` and `timestamp` are the dead letter's, not the original's. */
@@ -26,6 +29,12 @@ export interface LetterPlace {
   readonly offset: number
 }
 
+/** A dead letter is its own place, so further fields are no mistake. */
+export const PLACE_OPTION: Option<LetterPlace> = custom(
+  '{ partition, offset }, with whole numbers from 0',
+  (place) => isObject(place) && [place['partition'], place['offset']].every((each) => Number.isSafeInteger(each) && Number(each) >= 0),
+)
+
 /** Selects the group and topic for `consumer.deadLetters`. */
 export interface DeadLettersOptions {
   /** Default: the consumer's `group`. */
@@ -33,6 +42,8 @@ export interface DeadLettersOptions {
   /** The dead-letter topic. Default `dlq.<group>`, or, if that has no records, the topic that a share group's config names. `store.<group>._late` selects the records that a pipeline's `joinTable` or `map` has reported. */
   readonly topic?: TopicRef | undefined
 }
+
+export const DEAD_LETTERS_OPTIONS = { group: text(), topic: TOPIC_OPTION } satisfies OptionTable<DeadLettersOptions>
 
 /**
  * Selects dead letters; by default, all that were neither redriven nor discarded. `timeoutMs` limits the whole call, and has
@@ -58,6 +69,20 @@ export interface ListLettersOptions extends LetterSelection {
 
 /** Which of the waiting dead letters to discard. By default, all. */
 export type DiscardOptions = Omit<LetterSelection, 'includeRedriven'>
+
+export const DISCARD_OPTIONS = {
+  ...CALL_OPTIONS,
+  filter: callback("a function, such as ({ failure }) => failure.exception === 'TypeError'"),
+  at: PLACE_OPTION,
+  until: listOf(PLACE_OPTION, "a list of { partition, offset }, such as a plan's until"),
+} satisfies OptionTable<DiscardOptions>
+
+export const LIST_LETTERS_OPTIONS = {
+  ...DISCARD_OPTIONS,
+  includeRedriven: flag(),
+  after: PLACE_OPTION,
+  includeDiscarded: flag(),
+} satisfies OptionTable<ListLettersOptions>
 
 /** What `discard` would do with the same options. */
 export type DiscardPlan = Pick<
@@ -101,6 +126,14 @@ export interface RedriveOptions extends LetterSelection {
   readonly edit?: ((letter: DeadLetter) => LetterEdit) | undefined
 }
 
+export const REDRIVE_OPTIONS = {
+  ...DISCARD_OPTIONS,
+  includeRedriven: flag(),
+  to: oneOf(['group', 'source']),
+  allowSources: listOf(text(), "a list of topics' names, such as ['orders']"),
+  edit: callback(),
+} satisfies OptionTable<RedriveOptions>
+
 /** Dead letters that a redrive to the source skips, because their headers name a topic that the group is not known to read. */
 export interface HeldLetters {
   readonly letters: number
@@ -116,6 +149,8 @@ export interface EnableDeadLettersOptions extends CallOptions {
   /** Whether a dead letter contains its record, so that it outlasts the retention of the record's topic. Default true. */
   readonly copyRecords?: boolean | undefined
 }
+
+export const ENABLE_OPTIONS = { ...CALL_OPTIONS, copyRecords: flag(true) } satisfies OptionTable<EnableDeadLettersOptions>
 
 /** What a redrive has done. */
 export interface RedriveResult {

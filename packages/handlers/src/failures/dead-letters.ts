@@ -1,15 +1,9 @@
 /** A group's dead letters in one topic: the calls that applications, the command line and the dashboard make. */
-import { getOrInsert, groupTopicName, type KnownOptions } from '@millrace/base'
-import {
-  abortable,
-  CALL_OPTIONS,
-  ConfigError,
-  rejectUnknownOptions,
-  topicNameOf,
-  warnOfUnknownOptions,
-} from '@millrace/client'
+import { type AnyOptionTable, getOrInsert, groupTopicName } from '@millrace/base'
+import { abortable, CALL_OPTIONS, checkOptions, ConfigError, resolveOptions, topicNameOf } from '@millrace/client'
 import type { CallOptions } from '@millrace/client'
 import { enableBrokerDeadLetters, findConfiguredTopic, findDefaultTopic } from './broker-dead-letters.ts'
+import { DEAD_LETTERS_OPTIONS, DISCARD_OPTIONS, ENABLE_OPTIONS, LIST_LETTERS_OPTIONS, PLACE_OPTION, REDRIVE_OPTIONS } from './dead-letter-types.ts'
 import type {
   DeadLetter,
   DeadLettersOptions,
@@ -27,18 +21,14 @@ import { discard } from './discard.ts'
 import { DeadLetterOperation } from './dead-letter-operation.ts'
 import type { DeadLetterHost } from './dead-letter-operation.ts'
 import { countDeadLetters } from './dead-letter-count.ts'
-import { validateEditOption } from './dead-letter-edit.ts'
-import { DeadLetterScan, validateLocation, validateSelection } from './dead-letter-scan.ts'
+import { DeadLetterScan } from './dead-letter-scan.ts'
 import { takeSnapshot } from './redrive-progress.ts'
 import { planRedrive } from './redrive-plan.ts'
 import { redrive } from './redrive.ts'
-import { validateAllowSources } from './source-guard.ts'
 import { validateRedriveTarget } from './state-guard.ts'
 import { requireTopicName } from './topic-names.ts'
 
-const DISCARD_OPTIONS = { filter: true, at: true, until: true, ...CALL_OPTIONS }
-const SELECTION_OPTIONS = { ...DISCARD_OPTIONS, includeRedriven: true }
-const REDRIVE_OPTIONS = { ...SELECTION_OPTIONS, to: true, allowSources: true, edit: true }
+
 
 /** The latest unfinished redrive or discard, by consumer and group. The next call awaits it, to see its recorded progress. */
 const pendingOperations = new WeakMap<DeadLetterHost, Map<string, Promise<unknown>>>()
@@ -72,18 +62,16 @@ export class DeadLetters {
 
   /** @internal Use `Consumer.deadLetters`. @unpublished */
   constructor(host: DeadLetterHost, options: DeadLettersOptions) {
+    checkOptions('deadLetters', DEAD_LETTERS_OPTIONS, options)
     const { group = host.options.group } = options
     const topic = topicNameOf(options.topic)
-    if (typeof group !== 'string' || group === '')
+    if (group === undefined || group === '')
       throw new ConfigError("dead letters belong to a group: new Consumer({ bootstrap, group: 'billing' })")
-    if (topic !== undefined && typeof topic !== 'string')
-      throw new ConfigError("topic must be the name of a dead-letter topic, such as 'dlq.billing'")
     this.group = group
     this.topic = topic ?? groupTopicName('dlq.', group)
     this.#host = host
     this.#isTopicSettled = this.#isTopicGiven = topic !== undefined
     requireTopicName('the dead-letter topic', this.topic, "Name the topic that has the group's dead letters")
-    this.#checkOptionNames('deadLetters', options, { group: true, topic: true })
   }
 
   /**
@@ -92,9 +80,9 @@ export class DeadLetters {
    *
    * @returns null if the topic does not exist
    */
-  count(options: CallOptions = {}): Promise<LetterCount | null> {
-    this.#checkOptionNames('count', options, CALL_OPTIONS)
-    return this.#runOperation(options, async (call) => {
+  async count(options: CallOptions = {}): Promise<LetterCount | null> {
+    checkOptions('count', CALL_OPTIONS, options)
+    return await this.#runOperation(options, async (call) => {
       const snapshot = await takeSnapshot(call)
       return snapshot && (await countDeadLetters(call, snapshot))
     })
@@ -102,8 +90,7 @@ export class DeadLetters {
 
   /** The dead letters by partition, and within a partition by offset. Leave the loop when you have enough. */
   async *list(options: ListLettersOptions = {}): AsyncGenerator<DeadLetter, void> {
-    validateSelection(options)
-    this.#checkOptionNames('list', options, { ...SELECTION_OPTIONS, after: true, includeDiscarded: true })
+    checkOptions('list', LIST_LETTERS_OPTIONS, options)
     const call = await this.#begin(options)
     try {
       const scan = await DeadLetterScan.start(call, options)
@@ -116,9 +103,10 @@ export class DeadLetters {
 
   /** One dead letter, whether it waits, was redriven or was discarded. The rest of the topic is not read. */
   async get(at: LetterPlace, options: CallOptions = {}): Promise<DeadLetter> {
-    this.#checkOptionNames('get', options, CALL_OPTIONS)
+    checkOptions('get', CALL_OPTIONS, options)
     const { timeoutMs, signal } = options
-    validateLocation('the place of a dead letter', at)
+    if (!PLACE_OPTION.accepts(at))
+      throw new ConfigError(`the place of a dead letter must be ${PLACE_OPTION.expected[0]}`)
     for await (const deadLetter of this.list({
       at,
       includeRedriven: true,
@@ -187,10 +175,10 @@ export class DeadLetters {
    * @throws ConfigError if the topic is compacted, or would validate the schemas of copied records
    */
   async enable(options: EnableDeadLettersOptions = {}): Promise<{ readonly topic: string }> {
-    this.#checkOptionNames('enable', options, { ...CALL_OPTIONS, copyRecords: true })
+    const { copyRecords } = resolveOptions('enable', ENABLE_OPTIONS, options)
     return await this.#runOperation(options, async (call) => {
       if (!this.#isTopicGiven) call.topic = (await findConfiguredTopic(call)) ?? call.topic
-      await enableBrokerDeadLetters(call, options.copyRecords !== false)
+      await enableBrokerDeadLetters(call, copyRecords)
       return { topic: call.topic }
     })
   }
@@ -212,10 +200,6 @@ export class DeadLetters {
     )
     latest.set(group, ended)
     return await result
-  }
-
-  #checkOptionNames<Options>(what: string, options: Options, known: KnownOptions<NoInfer<Options>>): void {
-    warnOfUnknownOptions(this.#host.cluster.warnings, what, options, known)
   }
 
   async #runOperation<Result>(
@@ -247,19 +231,15 @@ export class DeadLetters {
 }
 
 /** Rejects unknown options, because a call with a misspelled `filter` would select every dead letter. */
-function validateOptions<Options extends RedriveOptions>(
-  what: string,
-  options: Options,
-  known: KnownOptions<NoInfer<Options>>,
-): RedriveOptions {
+function validateOptions(what: string, options: RedriveOptions, table: AnyOptionTable): RedriveOptions {
   // Reject a filter function that is passed instead of the options. It would be ignored, selecting every dead letter.
   if (typeof options !== 'object' || options === null)
     throw new ConfigError(`${what} takes an object of options, such as { filter } or { at }`)
-  rejectUnknownOptions(what, options, known)
-  if (options.to !== undefined && options.to !== 'group' && options.to !== 'source')
-    throw new ConfigError(`to must be 'group' or 'source', not ${JSON.stringify(options.to)}`)
-  validateSelection(options)
-  validateAllowSources(options)
-  validateEditOption(options)
+  checkOptions(what, table, options)
+  for (const name of options.allowSources ?? []) requireTopicName('the source', name, 'Name each topic in full')
+  if (options.edit !== undefined && options.to === 'source')
+    throw new ConfigError(
+      "an edited dead letter goes only to its group: leave out to: 'source', or send a new record with a producer",
+    )
   return { ...options }
 }

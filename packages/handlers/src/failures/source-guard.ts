@@ -6,10 +6,10 @@
  * topic. So are the topics from which a share group has fetched. Its start offsets alone prove nothing, because subscribing needs
  * only Describe. Member assignments can't be trusted, because brokers don't check them.
  */
-import { BrokerError, ConfigError, listOffsetsOfGroup } from '@millrace/client'
+import { BrokerError, listOffsetsOfGroup } from '@millrace/client'
 import type { DeadLetter, HeldLetters, RedriveOptions } from './dead-letter-types.ts'
 import type { DeadLetterOperation } from './dead-letter-operation.ts'
-import { requireTopicName, topicNameProblem } from './topic-names.ts'
+import { topicNameProblem } from './topic-names.ts'
 
 /** The most rejected source topics to report. Each dead letter could name a different topic. */
 const HELD_TOPICS_MAX = 10
@@ -93,10 +93,3 @@ export class SourceGuard {
   }
 }
 
-/** @throws ConfigError */
-export function validateAllowSources({ allowSources }: RedriveOptions): void {
-  if (allowSources === undefined) return
-  if (!Array.isArray(allowSources) || !allowSources.every((name) => typeof name === 'string'))
-    throw new ConfigError("allowSources must be a list of topics' names, such as ['orders']")
-  for (const name of allowSources) requireTopicName('the source', name, 'Name each topic in full')
-}

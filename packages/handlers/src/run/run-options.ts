@@ -1,5 +1,8 @@
 /** What applications pass to `Consumer.run`, `runBatches` and `work`. */
+import { isAsyncFunction } from 'node:util/types'
+import { abortSignal, callback, custom, either, flag, int, INT_MAX, isObject, listOf, nested, oneOf, type Option, type OptionTable, required, withDefault } from '@millrace/base'
 import type { TopicRef } from '@millrace/client'
+import { MEMBER_OPTIONS } from '@millrace/reader'
 import type { Message, SubscribeOptions } from '@millrace/reader'
 import type { Origin } from '../failures/failure-headers.ts'
 
@@ -84,6 +87,27 @@ export interface RetryOptions {
   readonly afterMaxMs?: number | undefined
 }
 
+/** A promise would count as true, or as no number. */
+function syncCallback(example: string): Option<(...args: never[]) => unknown> {
+  return custom(
+    `a function, and must not be async: ${example}`,
+    (value) => typeof value === 'function' && !isAsyncFunction(value),
+  )
+}
+
+const HOUR_MS = 3_600_000
+
+/** The defaults of the two backoffs depend on each other. */
+export const RETRY_OPTIONS = {
+  attempts: withDefault(either(int(1, INT_MAX), oneOf([Infinity])), 3),
+  backoffMaxMs: int(0, INT_MAX),
+  backoffMs: int(0, INT_MAX),
+  when: syncCallback('(error) => error.status !== 400'),
+  delaysMs: withDefault(listOf(int(1, 366 * 24 * HOUR_MS), 'a list, such as [60_000, 3_600_000]'), []),
+  afterMs: syncCallback('(error) => error.retryAfterMs. For a fixed wait, set retry.backoffMs'),
+  afterMaxMs: int(1, INT_MAX, HOUR_MS),
+} satisfies OptionTable<RetryOptions>
+
 /** Rate limiting: how many messages a run may start. Retries count, and so does each message of a batch. */
 export interface RateLimitOptions {
   /** The most messages in any window of `perMs`. Also caps the batch size. */
@@ -91,6 +115,11 @@ export interface RateLimitOptions {
   /** The length of the rate limit's window. */
   readonly perMs: number
 }
+
+export const RATE_LIMIT_OPTIONS = {
+  max: required(int(1, INT_MAX)),
+  perMs: required(int(1, 24 * 24 * HOUR_MS)),
+} satisfies OptionTable<RateLimitOptions>
 
 /** When a run's circuit breaker opens, and how it finds out that an outage is over. Give either `check` or `outageMaxMs`. */
 export interface BreakerOptions {
@@ -111,6 +140,13 @@ export interface BreakerOptions {
   readonly outageMaxMs?: number | undefined
 }
 
+export const BREAKER_OPTIONS = {
+  failures: int(1, 10_000, 5),
+  probeMaxMs: int(1, INT_MAX, 5000),
+  check: callback("a function, such as () => pool.query('select 1')"),
+  outageMaxMs: withDefault(either(int(1, INT_MAX), oneOf([Infinity])), Infinity),
+} satisfies OptionTable<BreakerOptions>
+
 /** The options that all kinds of run share. */
 export interface HandlerOptions {
   /** How many attempts run at once. A message that waits for a retry does not count. Default 1. */
@@ -126,6 +162,22 @@ export interface HandlerOptions {
   /** How long a rebalance or `close` waits for unfinished messages. Default 25,000. */
   readonly drainMs?: number | undefined
 }
+
+const HANDLER_OPTIONS = {
+  concurrency: int(1, 100_000, 1),
+  timeoutMs: int(1, INT_MAX),
+  retry: nested(RETRY_OPTIONS, 'an object such as { attempts: 5 }'),
+  rateLimit: nested(RATE_LIMIT_OPTIONS, 'an object such as { max: 100, perMs: 1000 }'),
+  breaker: either(oneOf([false]), nested(BREAKER_OPTIONS, "an object such as { check: () => pool.query('select 1') }")),
+  drainMs: int(0, INT_MAX),
+} satisfies OptionTable<HandlerOptions>
+
+export const TOPIC_OPTION: Option<TopicRef> = custom(
+  'a topic or its name',
+  (value) => typeof (isObject(value) ? value['name'] : value) === 'string',
+)
+
+const DEAD_LETTER_TOPIC = nested({ deadLetter: required(TOPIC_OPTION) }, "{ deadLetter: 'a topic name' }")
 
 /** Options of `consumer.run`. */
 export interface RunOptions<Key, Value, Item = Message<Key, Value>>
@@ -145,6 +197,14 @@ export interface RunOptions<Key, Value, Item = Message<Key, Value>>
   readonly aheadMax?: number | undefined
 }
 
+export const RUN_OPTIONS = {
+  ...HANDLER_OPTIONS,
+  ...MEMBER_OPTIONS,
+  order: withDefault(either(oneOf(['partition', 'key', 'none']), callback()), 'partition'),
+  onFailure: withDefault(either(oneOf(['stop', 'skip', 'dead-letter']), DEAD_LETTER_TOPIC), 'stop'),
+  aheadMax: int(1, INT_MAX),
+} satisfies OptionTable<RunOptions<never, never>>
+
 /** Options of `consumer.work`. */
 export interface WorkOptions extends HandlerOptions {
   /** What happens to a job when its retries are used up. Default `dead-letter`. */
@@ -160,6 +220,14 @@ export interface WorkOptions extends HandlerOptions {
   readonly signal?: AbortSignal | undefined
 }
 
+export const WORK_OPTIONS = {
+  ...HANDLER_OPTIONS,
+  onFailure: withDefault(either(oneOf(['skip', 'dead-letter']), DEAD_LETTER_TOPIC), 'dead-letter'),
+  from: oneOf(['earliest', 'latest']),
+  prioritized: flag(),
+  signal: abortSignal(),
+} satisfies OptionTable<WorkOptions>
+
 /** Options of `consumer.runBatches`. */
 export interface RunBatchesOptions<Key, Value, Item = Message<Key, Value>> extends RunOptions<
   Key,
@@ -171,3 +239,9 @@ export interface RunBatchesOptions<Key, Value, Item = Message<Key, Value>> exten
   /** How long a batch that is not full waits for more messages. Default 100. */
   readonly batchWaitMs?: number | undefined
 }
+
+export const RUN_BATCHES_OPTIONS = {
+  ...RUN_OPTIONS,
+  batchSize: int(1, 1_000_000, 500),
+  batchWaitMs: int(0, INT_MAX, 100),
+} satisfies OptionTable<RunBatchesOptions<never, never>>

@@ -1,10 +1,9 @@
 /** Checks the options of a run, and fills in their defaults. */
-import { isAsyncFunction } from 'node:util/types'
-import type { BackoffOptions } from '@millrace/base'
-import { ConfigError, requireBetween, topicNameOf, withDefaults } from '@millrace/client'
+import { applyDefaults, INT_MAX } from '@millrace/base'
+import type { AnyOptionTable, BackoffOptions } from '@millrace/base'
+import { checkOptions, ConfigError, topicNameOf } from '@millrace/client'
 import type { RetryPolicy } from '@millrace/member'
 import type { JobRetryOptions } from '@millrace/producer-client'
-import { requireSubscribeOptions } from '@millrace/reader'
 import type { ResolvedGroupOptions } from '@millrace/reader'
 import type { FailureTopic } from '../failures/create-topics.ts'
 import {
@@ -14,9 +13,10 @@ import {
   retryTopic,
   topicNameProblem,
 } from '../failures/topic-names.ts'
+import { RETRY_OPTIONS, RUN_BATCHES_OPTIONS, RUN_OPTIONS, WORK_OPTIONS } from './run-options.ts'
 import { resolveThrottle } from './throttle-settings.ts'
 import type { ThrottleSettings } from './throttle-settings.ts'
-import type { RetryOptions, RunBatchesOptions, RunOptions, WorkOptions } from './run-options.ts'
+import type { RetryOptions, RunBatchesOptions } from './run-options.ts'
 
 export type AnyRunOptions = RunBatchesOptions<unknown, unknown>
 
@@ -40,50 +40,36 @@ export interface RunSettings extends RetryPolicy {
   readonly copyTopics: readonly FailureTopic[]
 }
 
-export const RUN_OPTION_NAMES: readonly string[] = Object.keys({
-  concurrency: true,
-  timeoutMs: true,
-  retry: true,
-  rateLimit: true,
-  breaker: true,
-  drainMs: true,
-  order: true,
-  onFailure: true,
-  aheadMax: true,
-  from: true,
-  signal: true,
-  onAssigned: true,
-  onRevoked: true,
-  onLost: true,
-} satisfies Record<Exclude<keyof AnyRunOptions, 'batchSize' | 'batchWaitMs'>, true>)
+/** Other libraries' names for our options. */
+const OTHER_NAMES = {
+  "from: 'earliest'": 'fromBeginning autoOffsetReset offsetReset',
+  concurrency: 'partitionsConsumedConcurrently',
+  rateLimit: 'limiter',
+  'retry: { attempts }': 'attempts retries',
+  'retry: { backoffMs }': 'backoff',
+}
 
-export const RETRY_OPTION_NAMES: readonly string[] = Object.keys({
-  attempts: true,
-  backoffMs: true,
-  backoffMaxMs: true,
-  when: true,
-  delaysMs: true,
-  afterMs: true,
-  afterMaxMs: true,
-} satisfies Record<keyof RetryOptions, true>)
-
-/** The options of `run` that `work` lacks, because it has no order and owns no partitions. */
-export const RUN_ONLY_OPTION_NAMES: readonly string[] = Object.keys({
-  order: true,
-  aheadMax: true,
-  onAssigned: true,
-  onRevoked: true,
-  onLost: true,
-} satisfies Record<Exclude<keyof RunOptions<unknown, unknown>, keyof WorkOptions>, true>)
-
-const INT32_MAX = 2 ** 31 - 1
 const DEFAULT_POLL_INTERVAL_MS = 300_000
 const DEFAULT_BACKOFF_MAX_MS = 30_000
 const LONG_BACKOFF_FACTOR = 32
-const CONCURRENCY_MAX = 100_000
 /** The most distinct delays. Each needs its own topic. */
 const DELAYS_MAX = 16
-const DELAY_MS_MAX = 366 * 24 * 3_600_000
+
+/** Checks each option on its own. Some options of other methods get a remedy of their own. @throws ConfigError */
+export function checkRunOptions(method: string, table: AnyOptionTable, options: AnyRunOptions): void {
+  const { commit, autoCommit, order, onFailure } = options as Record<string, unknown>
+  if (commit === 'manual' || autoCommit === false)
+    throw new ConfigError(
+      'a run commits each message when its handler has returned, so it has no manual commits: leave out commit and autoCommit, or use subscribe',
+    )
+  if (method === 'work' && order !== undefined)
+    throw new ConfigError('work handles jobs in no order: leave out order, or use run')
+  if (method === 'work' && onFailure === 'stop')
+    throw new ConfigError(
+      "work can't stop at a failed job, because other workers would get it: set onFailure to 'dead-letter' or 'skip', or use run",
+    )
+  checkOptions(method, table, options, { otherNames: OTHER_NAMES })
+}
 
 /** @throws ConfigError that names the option and the remedy */
 export function resolveRunSettings(
@@ -91,16 +77,10 @@ export function resolveRunSettings(
   group: ResolvedGroupOptions,
   isBatch: boolean,
 ): RunSettings {
-  rejectManualCommits(options)
-  requireSubscribeOptions(options)
   const sizes = resolveSizes(options, isBatch)
-  const { order = 'partition' } = options
-  if (typeof order !== 'function' && !['partition', 'key', 'none'].includes(order))
-    throw new ConfigError(
-      `order must be 'partition', 'key', 'none' or a function, not ${JSON.stringify(order)}`,
-    )
+  const { order, onFailure } = applyDefaults(RUN_OPTIONS, options)
   const retry = resolveRetry(options.retry ?? {})
-  const disposal = resolveOnFailure(options.onFailure ?? 'stop', group.group)
+  const disposal = resolveOnFailure(onFailure, group.group)
   const throttle = resolveThrottle(options)
   return {
     ...sizes,
@@ -117,21 +97,7 @@ export function resolveRunSettings(
 
 /** @throws ConfigError that names the option and the remedy */
 export function resolveWorkSettings(options: AnyRunOptions, group: ResolvedGroupOptions): RunSettings {
-  const { order = 'none', onFailure = 'dead-letter', from = 'earliest' } = options
-  if (order !== 'none') throw new ConfigError('work handles jobs in no order: leave out order, or use run')
-  if (onFailure === 'stop')
-    throw new ConfigError(
-      "work can't stop at a failed job, because other workers would get it: set onFailure to 'dead-letter' or 'skip', or use run",
-    )
-  if (from !== 'earliest' && from !== 'latest')
-    throw new ConfigError(
-      `from must be 'earliest' or 'latest' for work, not ${JSON.stringify(from)}. To start elsewhere, set the group's offsets`,
-    )
-  const { prioritized = false } = options as WorkOptions
-  if (typeof prioritized !== 'boolean')
-    throw new ConfigError(
-      'prioritized must be true or false. List the topics from the highest priority to the lowest',
-    )
+  const { onFailure } = applyDefaults(WORK_OPTIONS, options)
   // A worker that may not use job retry topics moves jobs to the redrive topic.
   const name = retryTopic(group.group, 0)
   requireTopicName("the group's retry topic", name, 'Rename the group')
@@ -140,10 +106,10 @@ export function resolveWorkSettings(options: AnyRunOptions, group: ResolvedGroup
   const limitMs =
     maxPollIntervalMs === DEFAULT_POLL_INTERVAL_MS ? undefined : Math.ceil(maxPollIntervalMs * 0.9)
   const { timeoutMs = limitMs, drainMs = resolveTimeouts({}, group).drainMs } = options
-  const own = { order, onFailure, timeoutMs, drainMs, aheadMax: undefined }
+  const own = { order: 'none' as const, onFailure, timeoutMs, drainMs }
   const settings = resolveRunSettings(
     { ...options, ...own },
-    { ...group, maxPollIntervalMs: INT32_MAX },
+    { ...group, maxPollIntervalMs: INT_MAX },
     false,
   )
   return {
@@ -162,31 +128,18 @@ export function withJobRetry(settings: RunSettings, job: JobRetryOptions): RunSe
   const initialMs = backoffMs ?? 0
   // The default maximum would keep such a backoff from doubling at all.
   const isLong = initialMs >= DEFAULT_BACKOFF_MAX_MS && attempts !== Infinity
-  const defaultMaxMs = isLong ? Math.min(INT32_MAX, initialMs * LONG_BACKOFF_FACTOR) : undefined
+  const defaultMaxMs = isLong ? Math.min(INT_MAX, initialMs * LONG_BACKOFF_FACTOR) : undefined
   const { backoffMaxMs = (worker.backoffMaxMs ?? -1) >= initialMs ? worker.backoffMaxMs : defaultMaxMs } = job
   return { ...settings, ...resolveRetry({ ...worker, attempts, delaysMs, backoffMs, backoffMaxMs }) }
-}
-
-function rejectManualCommits(options: object): void {
-  const { commit, autoCommit } = options as { readonly commit?: unknown; readonly autoCommit?: unknown }
-  if (commit !== 'manual' && autoCommit !== false) return
-  throw new ConfigError(
-    'a run commits each message when its handler has returned, so it has no manual commits: leave out commit and autoCommit, or use subscribe',
-  )
 }
 
 function resolveSizes(
   options: AnyRunOptions,
   isBatch: boolean,
 ): Pick<RunSettings, 'concurrency' | 'aheadMax' | 'batchSize' | 'batchWaitMs'> {
-  const { concurrency = 1 } = options
-  const batch = withDefaults({ batchSize: 500, batchWaitMs: 100 }, options)
+  const { concurrency, ...batch } = applyDefaults(RUN_BATCHES_OPTIONS, options)
   const { batchSize, batchWaitMs } = isBatch ? batch : { batchSize: 1, batchWaitMs: 0 }
-  requireBetween('concurrency', concurrency, 1, CONCURRENCY_MAX)
-  requireBetween('batchSize', batchSize, 1, 1_000_000)
-  requireBetween('batchWaitMs', batchWaitMs, 0, INT32_MAX)
-  const { aheadMax = Math.min(INT32_MAX, Math.max(10_000, concurrency * batchSize)) } = options
-  requireBetween('aheadMax', aheadMax, 1, INT32_MAX)
+  const { aheadMax = Math.min(INT_MAX, Math.max(10_000, concurrency * batchSize)) } = options
   if (options.batchSize !== undefined && batchSize > aheadMax)
     throw new ConfigError(
       `batchSize (${batchSize}) is above aheadMax (${aheadMax}), so a partition could never fill a batch: raise aheadMax, or lower batchSize`,
@@ -200,9 +153,7 @@ function resolveTimeouts(
 ): Pick<RunSettings, 'timeoutMs' | 'drainMs'> {
   for (const name of ['timeoutMs', 'drainMs'] as const) {
     const ms = options[name]
-    if (ms === undefined) continue
-    requireBetween(name, ms, name === 'drainMs' ? 0 : 1, INT32_MAX)
-    if (ms > maxPollIntervalMs)
+    if (ms !== undefined && ms > maxPollIntervalMs)
       throw new ConfigError(
         `${name} (${ms}) is above the consumer's maxPollIntervalMs (${maxPollIntervalMs}), after which the member loses its partitions: raise maxPollIntervalMs, or lower ${name}`,
       )
@@ -213,35 +164,22 @@ function resolveTimeouts(
 }
 
 function resolveRetry(retry: RetryOptions): Pick<RunSettings, 'attempts' | 'backoff' | 'when' | 'delaysMs'> {
-  if (typeof retry !== 'object' || Array.isArray(retry))
-    throw new ConfigError(`retry must be an object such as { attempts: 5 }, not ${JSON.stringify(retry)}`)
-  const { attempts = 3, when, delaysMs = [] } = retry
+  const { attempts, delaysMs } = applyDefaults(RETRY_OPTIONS, retry)
   const { backoffMs: initialMs = Math.min(200, retry.backoffMaxMs ?? 200) } = retry
   const { backoffMaxMs: maxMs = Math.max(DEFAULT_BACKOFF_MAX_MS, initialMs) } = retry
-  if (attempts !== Infinity) requireBetween('retry.attempts', attempts, 1, INT32_MAX)
-  if (retry.backoffMaxMs !== undefined) requireBetween('retry.backoffMaxMs', maxMs, 0, INT32_MAX)
-  requireBetween('retry.backoffMs', initialMs, 0, INT32_MAX)
   if (initialMs > maxMs)
     throw new ConfigError(
       `retry.backoffMs (${initialMs}) is above retry.backoffMaxMs (${maxMs}): raise backoffMaxMs, or lower backoffMs`,
     )
-  if (when !== undefined && typeof when !== 'function')
-    throw new ConfigError('retry.when must be a function, such as (error) => error.status !== 400')
-  if (isAsyncFunction(when))
-    throw new ConfigError('retry.when must not be async, because its promise would always count as true')
-  if (!Array.isArray(delaysMs))
-    throw new ConfigError('retry.delaysMs must be a list, such as [60_000, 3_600_000]')
-  const delays = [...(delaysMs as readonly number[])]
-  for (const delayMs of delays) requireBetween('each of retry.delaysMs', delayMs, 1, DELAY_MS_MAX)
-  if (new Set(delays).size > DELAYS_MAX)
+  if (new Set(delaysMs).size > DELAYS_MAX)
     throw new ConfigError(
       `retry.delaysMs has more than ${DELAYS_MAX} different delays, and each is a topic: repeat a delay instead`,
     )
-  if (attempts === Infinity && delays.length > 0)
+  if (attempts === Infinity && delaysMs.length > 0)
     throw new ConfigError(
       'retry.delaysMs follow the attempts in place, which never end with attempts: Infinity. Set a number of attempts, or leave out delaysMs',
     )
-  return { attempts, backoff: { initialMs, maxMs }, when, delaysMs: delays }
+  return { attempts, backoff: { initialMs, maxMs }, when: retry.when, delaysMs: [...delaysMs] }
 }
 
 function resolveOnFailure(
@@ -254,11 +192,7 @@ function resolveOnFailure(
     requireTopicName("the group's dead-letter topic", deadLetterTopic(group), remedy)
     return { onFailure, deadLetterTopic: deadLetterTopic(group) }
   }
-  const name: unknown = topicNameOf(onFailure.deadLetter)
-  if (typeof name !== 'string')
-    throw new ConfigError(
-      `onFailure must be 'stop', 'skip', 'dead-letter' or { deadLetter: 'a topic name' }, not ${typeof onFailure === 'function' ? 'a function' : JSON.stringify(onFailure)}`,
-    )
+  const name = topicNameOf(onFailure.deadLetter)
   requireTopicName('the dead-letter topic', name, 'Choose another name')
   if (retryDelayMs(group, name) !== null)
     throw new ConfigError(`the dead-letter topic ${name} is a retry topic of this group: choose another name`)

@@ -1,11 +1,5 @@
 /** What `Consumer.run`, `work` and `transform` return: a group member that passes its messages to a handler, from its start until it is closed. */
-import {
-  CALL_OPTIONS,
-  ClosedError,
-  ConfigError,
-  rejectListener,
-  warnOfUnknownOptions,
-} from '@millrace/client'
+import { checkOptions, ClosedError, ConfigError, rejectListener } from '@millrace/client'
 import type { Cluster, TopicPartition } from '@millrace/client'
 import type { GroupMember, GroupReaderStatus, WaitTimeout } from '@millrace/reader'
 import { connectWithRetries } from '@millrace/reader'
@@ -14,6 +8,7 @@ import type { BrakeStatus } from './run-throttle.ts'
 import { RunWork } from './run-work.ts'
 import type { RunWorkOptions } from './run-work.ts'
 import { StartReminder } from './start-reminder.ts'
+import { QUERY_OPTIONS, WINDOW_QUERY_OPTIONS } from './state-access.ts'
 import type { QueryOptions, QueryResult, StateStatus, Store } from './state-access.ts'
 import type { WatermarkStatus, WindowQueryOptions, WindowResult } from './state-access.ts'
 
@@ -182,7 +177,7 @@ export class Run implements AsyncDisposable {
   ): Promise<QueryResult<Value>> {
     const { state } = this.#work.outcomes
     if (state === undefined) throw new ConfigError('query needs a transform with the option stores')
-    warnOfUnknownOptions(this.#cluster.warnings, 'query', options, { ...CALL_OPTIONS, partition: true })
+    checkOptions('query', QUERY_OPTIONS, options)
     return await state.query(store, key, options)
   }
 
@@ -200,12 +195,7 @@ export class Run implements AsyncDisposable {
     const { state } = this.#work.outcomes
     if (state === undefined)
       throw new ConfigError('queryWindows needs an aggregate, or a pipeline with a window')
-    warnOfUnknownOptions(this.#cluster.warnings, 'queryWindows', options, {
-      ...CALL_OPTIONS,
-      partition: true,
-      time: true,
-      step: true,
-    })
+    checkOptions('queryWindows', WINDOW_QUERY_OPTIONS, options)
     return (await state.queryWindows(key, options)) as QueryResult<WindowResult<Sum>[]>
   }
 

@@ -1,4 +1,6 @@
 /** What a `Run` reports about its state and event time. `@millrace/streams` implements it. */
+import { anything, type OptionTable, text } from '@millrace/base'
+import { CALL_OPTIONS } from '@millrace/client'
 import type { CallOptions, Serde, TopicPartition } from '@millrace/client'
 
 /** A key-value state store that survives crashes and rebalances. Create one with `store`. */
@@ -25,6 +27,8 @@ export interface QueryOptions extends CallOptions {
   /** The key's partition. Default: the one that the default partitioner of Millrace and of Java chooses. */
   readonly partition?: number | undefined
 }
+
+export const QUERY_OPTIONS = { ...CALL_OPTIONS, partition: anything() } satisfies OptionTable<QueryOptions>
 
 /** The result of a run's `query`: the key's committed value, or the member that has its partition. */
 export type QueryResult<Value> =
@@ -61,6 +65,8 @@ export interface WindowQueryOptions extends QueryOptions {
   /** The name of the window step. Required if the pipeline has several. */
   readonly step?: string | undefined
 }
+
+export const WINDOW_QUERY_OPTIONS = { ...QUERY_OPTIONS, time: anything(), step: text() } satisfies OptionTable<WindowQueryOptions>
 
 /** The input partition of this member that has the lowest watermark, and what that watermark waits for. */
 export interface WatermarkStatus extends TopicPartition {

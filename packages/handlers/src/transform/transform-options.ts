@@ -1,34 +1,20 @@
 /** Resolves the options for a transform's output and transactions. */
-import { ConfigError, requireBetween, withDefaults } from '@millrace/client'
+import { applyDefaults, callback, either, flag, int, INT_MAX, oneOf, type OptionTable, type OptionValues } from '@millrace/base'
+import { COMPRESSIONS } from '@millrace/producer-client'
 import type { OutputOptions } from './output.ts'
 
-export type TransformSettings = Pick<
-  OutputOptions,
-  'compression' | 'partitioner' | 'allowAutoTopicCreation'
-> &
-  typeof DEFAULTS
+export const OUTPUT_OPTIONS = {
+  commitIntervalMs: int(1, INT_MAX, 100),
+  transactionTimeoutMs: int(1, INT_MAX - 1, 10_000),
+  outputBytesMax: int(1, Number.MAX_SAFE_INTEGER, 16 * 1024 * 1024),
+  compression: oneOf(COMPRESSIONS),
+  partitioner: either(oneOf(['default', 'round-robin']), callback()),
+  allowAutoTopicCreation: flag(),
+} satisfies OptionTable<OutputOptions>
 
-const DEFAULTS = { commitIntervalMs: 100, transactionTimeoutMs: 10_000, outputBytesMax: 16 * 1024 * 1024 }
+export type TransformSettings = OutputOptions & OptionValues<typeof OUTPUT_OPTIONS, OutputOptions>
 
-export const TRANSFORM_OPTION_NAMES: readonly string[] = Object.keys({
-  ...DEFAULTS,
-  compression: true,
-  partitioner: true,
-  allowAutoTopicCreation: true,
-} satisfies Record<keyof OutputOptions, unknown>)
-
-const INT32_MAX = 2 ** 31 - 1
-
-/** @throws ConfigError that names the option */
 export function resolveTransformSettings(options: OutputOptions): TransformSettings {
-  const limits = withDefaults(DEFAULTS, options)
   const { compression, partitioner, allowAutoTopicCreation } = options
-  requireBetween('commitIntervalMs', limits.commitIntervalMs, 1, INT32_MAX)
-  requireBetween('transactionTimeoutMs', limits.transactionTimeoutMs, 1, INT32_MAX - 1)
-  requireBetween('outputBytesMax', limits.outputBytesMax, 1, Number.MAX_SAFE_INTEGER)
-  if ('transactionalId' in options)
-    throw new ConfigError(
-      "transform makes its own transactional id, which begins with the group's name: leave out transactionalId",
-    )
-  return { ...limits, compression, partitioner, allowAutoTopicCreation }
+  return { ...applyDefaults(OUTPUT_OPTIONS, options), compression, partitioner, allowAutoTopicCreation }
 }

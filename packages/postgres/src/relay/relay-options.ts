@@ -1,6 +1,8 @@
 /** The options of a relay, and their defaults. */
-import { CLIENT_OPTION_NAMES, ConfigError, requireBetween, withDefaults } from '@millrace/client'
+import { anything, applyDefaults, flag, int, INT_MAX, oneOf, type OptionTable, type OptionValues } from '@millrace/base'
+import { checkClientOptions, CLIENT_OPTIONS } from '@millrace/client'
 import type { ClientOptions } from '@millrace/client'
+import { COMPRESSIONS } from '@millrace/producer-client'
 import type { Compression } from '@millrace/producer-client'
 import type { PGliteDatabase, SqlPool } from '../database.ts'
 
@@ -25,42 +27,26 @@ export interface RelayOptions extends ClientOptions {
   readonly allowAutoTopicCreation?: boolean | undefined
 }
 
-export type RelaySettings = {
-  readonly [Key in Exclude<keyof RelayOptions, keyof ClientOptions | 'pool'>]-?: NonNullable<
-    RelayOptions[Key]
-  >
-}
+export type RelaySettings = OptionValues<typeof OWN_OPTIONS, RelayOptions>
 
 /** A relay can send messages of this size, because it does not know the options of the outboxes that write its table. */
 export const MESSAGE_BYTES_LIMIT = 32 * 1024 * 1024
 /** The ids of this many rows fit into a record of 1 MB. */
 const BATCH_SIZE_MAX = 20_000
 
-const DEFAULTS: RelaySettings = {
-  batchSize: 5000,
-  pollIntervalMs: 1000,
-  onFailure: 'retry',
-  sessionTimeoutMs: 10_000,
-  compression: 'none',
-  allowAutoTopicCreation: true,
+const OWN_OPTIONS = {
+  batchSize: int(1, BATCH_SIZE_MAX, 5000),
+  pollIntervalMs: int(1, INT_MAX, 1000),
+  onFailure: oneOf(['retry', 'dead-letter'], 'retry'),
+  sessionTimeoutMs: int(1, INT_MAX, 10_000),
+  compression: oneOf(COMPRESSIONS, 'none'),
+  allowAutoTopicCreation: flag(true),
 }
 
-export const RELAY_OPTION_NAMES: readonly string[] = [
-  ...CLIENT_OPTION_NAMES,
-  ...Object.keys({ pool: true, ...DEFAULTS } satisfies Record<
-    Exclude<keyof RelayOptions, keyof ClientOptions>,
-    unknown
-  >),
-]
+export const RELAY_OPTIONS = { ...CLIENT_OPTIONS, ...OWN_OPTIONS, pool: anything() } satisfies OptionTable<RelayOptions>
 
 /** @throws ConfigError */
 export function resolveRelaySettings(options: Omit<RelayOptions, 'pool'>): RelaySettings {
-  const settings = withDefaults(DEFAULTS, options)
-  requireBetween('batchSize', settings.batchSize, 1, BATCH_SIZE_MAX)
-  requireBetween('pollIntervalMs', settings.pollIntervalMs, 1, 2 ** 31 - 1)
-  if (!['retry', 'dead-letter'].includes(settings.onFailure))
-    throw new ConfigError(
-      `onFailure must be 'retry' or 'dead-letter', not ${JSON.stringify(settings.onFailure)}`,
-    )
-  return settings
+  checkClientOptions('relay', RELAY_OPTIONS, options)
+  return applyDefaults(OWN_OPTIONS, options)
 }

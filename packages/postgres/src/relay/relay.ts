@@ -5,15 +5,7 @@
  * Once it has joined, only `OUTBOX_MISMATCH` ends it, because it shares its process with an application that can work without it.
  */
 import { backoffMs, messageOf } from '@millrace/base'
-import {
-  abortable,
-  BaseCluster,
-  ClosedError,
-  delay,
-  isRetriable,
-  MillraceError,
-  warnOfUnknownOptions,
-} from '@millrace/client'
+import { abortable, BaseCluster, ClosedError, delay, isRetriable, MillraceError } from '@millrace/client'
 import type { TopicPartition } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { pickClientOptions } from '@millrace/handlers'
@@ -23,7 +15,7 @@ import type { Backlog, OutboxTable } from '../outbox-table.ts'
 import { ActiveRelay, producerOptionsOf, withinSqlTimeout } from './active-relay.ts'
 import type { RelayContext } from './active-relay.ts'
 import { CHECKPOINT_TOPIC_PREFIX, CheckpointTopic } from './checkpoint-topic.ts'
-import { RELAY_OPTION_NAMES, resolveRelaySettings } from './relay-options.ts'
+import { resolveRelaySettings } from './relay-options.ts'
 import type { RelayOptions } from './relay-options.ts'
 
 /** The result of `relay.status`. The numbers come from the database, so all relays report the same ones. */
@@ -66,7 +58,6 @@ export class Relay {
     const settings = resolveRelaySettings(options)
     const clientOptions = pickClientOptions(options)
     const cluster = new BaseCluster({ ...clientOptions, allowAutoTopicCreation: false })
-    warnOfUnknownOptions(cluster.warnings, 'relay', options, RELAY_OPTION_NAMES)
     const { sessionTimeoutMs } = settings
     // Heartbeats go on while the event loop is blocked, so `maxPollIntervalMs` ends such a relay's turn.
     const timeouts = { sessionTimeoutMs, maxPollIntervalMs: 3 * sessionTimeoutMs }

@@ -1,10 +1,10 @@
 /** The options for consumer groups. */
-import { ConfigError, requireBetween, withDefaults } from '@millrace/client'
+import { abortSignal, applyDefaults, callback, custom, flag, int, INT_MAX, listOf, oneOf, type Option, type OptionTable, type OptionValues, withDefault } from '@millrace/base'
+import { ConfigError } from '@millrace/client'
 import type { TopicPartition } from '@millrace/client'
 import { assignors } from '@millrace/member'
 import type { AssignorName } from '@millrace/member'
-import { checkUnfinishedOption } from '../delivery/unfinished.ts'
-import { parsePosition } from '../position.ts'
+import { isPosition } from '../position.ts'
 import type { Unfinished } from '../delivery/unfinished.ts'
 import type { Position } from '../position.ts'
 
@@ -51,6 +51,19 @@ export interface GroupOptions {
   readonly autoCommit?: boolean | undefined
 }
 
+export const GROUP_OPTIONS = {
+  group: nonEmptyText("the name of a group: new Consumer({ bootstrap, group: 'billing' })"),
+  groupProtocol: oneOf(['classic', 'consumer'], 'classic'),
+  serverAssignor: withDefault(nonEmptyText("the name of an assignor, such as 'uniform' or 'range'"), null),
+  groupInstanceId: withDefault(nonEmptyText('a string that is not empty'), null),
+  sessionTimeoutMs: int(1, INT_MAX, 45_000),
+  heartbeatIntervalMs: int(1, INT_MAX, 1_000),
+  maxPollIntervalMs: int(1, INT_MAX, 300_000),
+  assignors: withDefault(listOf(oneOf(Object.keys(assignors) as AssignorName[])), ['cooperative-sticky']),
+  commitIntervalMs: int(1, INT_MAX, 5_000),
+  autoCommit: flag(true),
+} satisfies OptionTable<GroupOptions>
+
 /** Options of `consumer.subscribe`. */
 export interface SubscribeOptions {
   /**
@@ -84,44 +97,24 @@ export interface SubscribeOptions {
   readonly onLost?: ((partitions: readonly TopicPartition[]) => void | Promise<void>) | undefined
 }
 
+/** The options that `subscribe` and the runs have in common. */
+export const MEMBER_OPTIONS = {
+  from: { ...custom("'earliest', 'latest', { offset } or { timestamp }", isPosition), showsValue: true },
+  signal: abortSignal(),
+  onAssigned: callback(),
+  onRevoked: callback(),
+  onLost: callback(),
+}
+
+export const SUBSCRIBE_OPTIONS = {
+  ...MEMBER_OPTIONS,
+  commit: oneOf(['processed', 'manual']),
+  autoCommit: flag(),
+  unfinished: oneOf(['done', 'again']),
+} satisfies OptionTable<SubscribeOptions>
+
 /** `GroupOptions` with the defaults filled in. */
-export interface ResolvedGroupOptions extends Required<
-  Omit<
-    { readonly [Key in keyof GroupOptions]-?: NonNullable<GroupOptions[Key]> },
-    'groupInstanceId' | 'serverAssignor'
-  >
-> {
-  readonly groupInstanceId: string | null
-  readonly serverAssignor: string | null
-}
-
-const DEFAULTS = {
-  groupProtocol: 'classic' as 'classic' | 'consumer',
-  sessionTimeoutMs: 45_000,
-  heartbeatIntervalMs: 1_000,
-  maxPollIntervalMs: 300_000,
-  assignors: ['cooperative-sticky'] as readonly AssignorName[],
-  commitIntervalMs: 5_000,
-  autoCommit: true as boolean,
-}
-
-export const GROUP_OPTION_NAMES: readonly string[] = Object.keys({
-  group: true,
-  groupInstanceId: true,
-  serverAssignor: true,
-  ...DEFAULTS,
-} satisfies Record<keyof GroupOptions, unknown>)
-
-export const SUBSCRIBE_OPTION_NAMES: readonly string[] = Object.keys({
-  from: true,
-  commit: true,
-  autoCommit: true,
-  unfinished: true,
-  signal: true,
-  onAssigned: true,
-  onRevoked: true,
-  onLost: true,
-} satisfies Record<keyof SubscribeOptions, true>)
+export type ResolvedGroupOptions = OptionValues<typeof GROUP_OPTIONS, GroupOptions> & { readonly group: string }
 
 /** The options of the classic protocol, and what replaces each in the consumer protocol. */
 const CLASSIC_ONLY_OPTIONS = [
@@ -130,53 +123,30 @@ const CLASSIC_ONLY_OPTIONS = [
   ['assignors', "serverAssignor: 'uniform' or 'range'"],
 ] as const
 
-const INT32_MAX = 2 ** 31 - 1
+export function nonEmptyText(expected: string): Option<string> {
+  return custom(expected, (value) => typeof value === 'string' && value !== '')
+}
 
+/** Call it after `resolveConsumerOptions`, which checks each option on its own. @throws ConfigError for options that conflict */
 export function resolveGroupOptions(options: GroupOptions): ResolvedGroupOptions {
-  const { group, groupInstanceId } = options
-  if (typeof group !== 'string' || group === '')
-    throw new ConfigError(
-      "a member needs the name of its group: new Consumer({ bootstrap, group: 'billing' })",
-    )
-  if (groupInstanceId === '') throw new ConfigError('groupInstanceId must not be empty')
   checkProtocolOptions(options)
-  const resolved = withDefaults(DEFAULTS, options)
-  requireBetween('sessionTimeoutMs', resolved.sessionTimeoutMs, 1, INT32_MAX)
-  requireBetween('heartbeatIntervalMs', resolved.heartbeatIntervalMs, 1, INT32_MAX)
-  requireBetween('maxPollIntervalMs', resolved.maxPollIntervalMs, 1, INT32_MAX)
-  requireBetween('commitIntervalMs', resolved.commitIntervalMs, 1, INT32_MAX)
+  const resolved = applyDefaults(GROUP_OPTIONS, options)
   if (resolved.heartbeatIntervalMs >= resolved.sessionTimeoutMs)
     throw new ConfigError(
       `heartbeatIntervalMs (${resolved.heartbeatIntervalMs}) must be less than sessionTimeoutMs (${resolved.sessionTimeoutMs}), a third of it at most`,
     )
-  const names = Object.keys(assignors)
-  const unknown = resolved.assignors.find((name) => !names.includes(name))
-  if (resolved.assignors.length === 0 || unknown !== undefined)
-    throw new ConfigError(
-      `assignors must be some of ${names.join(', ')}, not ${JSON.stringify(unknown ?? [])}`,
-    )
-  return {
-    ...resolved,
-    group,
-    groupInstanceId: groupInstanceId ?? null,
-    serverAssignor: options.serverAssignor ?? null,
-  }
+  if (resolved.assignors.length === 0)
+    throw new ConfigError(`assignors must be some of ${Object.keys(assignors).join(', ')}`)
+  return { ...resolved, group: options.group! }
 }
 
 function checkProtocolOptions(options: GroupOptions): void {
-  const { groupProtocol = 'classic', serverAssignor } = options
-  if (groupProtocol === 'classic') {
-    if (serverAssignor === undefined) return
+  if (options.groupProtocol !== 'consumer') {
+    if (options.serverAssignor === undefined) return
     throw new ConfigError(
       "serverAssignor needs groupProtocol: 'consumer'; the classic protocol takes assignors",
     )
   }
-  if (groupProtocol !== 'consumer')
-    throw new ConfigError(
-      `groupProtocol must be 'classic' or 'consumer', not ${JSON.stringify(groupProtocol)}`,
-    )
-  if (serverAssignor !== undefined && (typeof serverAssignor !== 'string' || serverAssignor === ''))
-    throw new ConfigError("serverAssignor must be the name of an assignor, such as 'uniform' or 'range'")
   for (const [name, replacement] of CLASSIC_ONLY_OPTIONS)
     if (options[name] !== undefined)
       throw new ConfigError(
@@ -184,19 +154,7 @@ function checkProtocolOptions(options: GroupOptions): void {
       )
 }
 
-export function requireSubscribeOptions(options: SubscribeOptions): void {
-  if (typeof options === 'function')
-    throw new ConfigError("a handler is the second argument of run: consumer.run('orders', handler, options)")
-  const { from, commit, unfinished } = options
-  checkUnfinishedOption(unfinished)
-  if (from !== undefined) parsePosition('from', from)
-  if (commit !== undefined && commit !== 'processed' && commit !== 'manual')
-    throw new ConfigError(`commit must be 'processed' or 'manual', not ${JSON.stringify(commit)}`)
-}
-
 /** The `commit` option takes precedence, then the subscription's `autoCommit`, then the consumer's. */
 export function commitModeOf(group: ResolvedGroupOptions, options: SubscribeOptions): 'processed' | 'manual' {
-  // Untyped callers may pass any value, and only `false` turns commits off.
-  const autoCommit: unknown = options.autoCommit ?? group.autoCommit
-  return options.commit ?? (autoCommit === false ? 'manual' : 'processed')
+  return options.commit ?? ((options.autoCommit ?? group.autoCommit) ? 'processed' : 'manual')
 }

@@ -5,8 +5,9 @@
  *
  * Invariant: when the pipe fails, the reader goes back to the first unconfirmed message of each partition.
  */
+import { callback, flag, int, INT_MAX, type OptionTable } from '@millrace/base'
 import type { ClientEnv, TimerId } from '@millrace/base'
-import { ConfigError, requireBetween } from '@millrace/client'
+import { ConfigError, resolveOptions } from '@millrace/client'
 import type { InProgressMessages, LoopState } from '../delivery/in-progress-messages.ts'
 import type { PartitionCursor } from '../fetch/partition-cursor.ts'
 import { openSink } from './open-sink.ts'
@@ -23,6 +24,12 @@ export interface PipeOptions<Item> {
   readonly end?: boolean | undefined
 }
 
+export const PIPE_OPTIONS = {
+  map: callback(),
+  rotateMs: int(1, INT_MAX, 60_000),
+  end: flag(),
+} satisfies OptionTable<PipeOptions<never>>
+
 export interface PipeSource<Item> {
   readonly messages: AsyncIterableIterator<Item>
   /** The state of the loop behind `messages`. */
@@ -32,8 +39,6 @@ export interface PipeSource<Item> {
   /** Makes the reader deliver these partitions again from their first unfinished messages. */
   readonly rewind: (cursors: Iterable<PartitionCursor>) => void
 }
-
-const ROTATE_MS = 60_000
 
 export class StreamPipe<Item> {
   readonly #sink: Sink | SinkFactory
@@ -52,13 +57,13 @@ export class StreamPipe<Item> {
   #wake: (() => void) | null = null
 
   /** @throws ConfigError for invalid options */
-  constructor(sink: Sink | SinkFactory, { map, rotateMs, end }: PipeOptions<Item>) {
+  constructor(sink: Sink | SinkFactory, options: PipeOptions<Item>) {
+    this.#rotateMs = resolveOptions('pipeTo', PIPE_OPTIONS, options).rotateMs
+    const { map, rotateMs, end } = options
     if (rotateMs !== undefined && typeof sink !== 'function')
       throw new ConfigError('rotateMs needs a function that opens the streams: reader.pipeTo(() => sink)')
     this.#sink = sink
     this.#map = map
-    this.#rotateMs = rotateMs ?? ROTATE_MS
-    requireBetween('rotateMs', this.#rotateMs, 1, 2 ** 31 - 1)
     this.#endsSink =
       typeof sink === 'function' || (end ?? (sink !== process.stdout && sink !== process.stderr))
   }

@@ -37,7 +37,6 @@ export function planScheduler(
   const route = planRoute(
     { method: 'pipeline', subscription, handler: null, options: runOptions },
     group,
-    cluster,
   )
   const step = new SchedulerStep(target, cluster)
   const planner = new StagePlanner(name, false)

@@ -1,18 +1,6 @@
 /** What `Consumer.scheduled` returns. It sees the scheduler's committed state, and the calls that no worker has read yet. */
-import {
-  getOrInsert,
-  parseScheduleOwner,
-  SCHEDULE_PARTITIONS,
-  SCHEDULE_STORES,
-  sumField,
-} from '@millrace/base'
-import {
-  CALL_OPTIONS,
-  ConfigError,
-  requireBetween,
-  warnOfUnknownOptions,
-  withinScope,
-} from '@millrace/client'
+import { anything, flag, getOrInsert, int, type OptionTable, parseScheduleOwner, SCHEDULE_PARTITIONS, SCHEDULE_STORES, sumField, text } from '@millrace/base'
+import { CALL_OPTIONS, checkOptions, ConfigError, resolveOptions, withinScope } from '@millrace/client'
 import type { CallOptions, TopicMetadata } from '@millrace/client'
 import { pickClientOptions } from '@millrace/handlers'
 import type { DeadLetterHost } from '@millrace/handlers'
@@ -82,11 +70,22 @@ export interface ListScheduledOptions extends CallOptions {
   readonly recurring?: boolean | undefined
 }
 
+export const LIST_SCHEDULED_OPTIONS = {
+  ...CALL_OPTIONS,
+  limit: int(1, 10_000, 100),
+  id: anything(),
+  idPrefix: text(''),
+  owner: anything(),
+  recurring: flag(),
+} satisfies OptionTable<ListScheduledOptions>
+
 /** Options of `ScheduledMessages.cancelByOwner`. */
 export interface CancelByOwnerOptions extends CallOptions {
   /** Also cancels the user's single messages. Default: false. */
   readonly includeSingle?: boolean | undefined
 }
+
+export const CANCEL_BY_OWNER_OPTIONS = { ...CALL_OPTIONS, includeSingle: flag() } satisfies OptionTable<CancelByOwnerOptions>
 
 interface Filter {
   readonly isWanted: (id: string) => boolean
@@ -109,8 +108,7 @@ interface PartitionStatus extends Pick<ScheduleStatus, 'count' | 'unread'> {
 /** `status` reads at most this much of each partition's unread calls. */
 const SCANNED_CALLS_MAX = 2500
 const SCANNED_BYTES_MAX = 2 * 1024 * 1024
-const LIMIT_DEFAULT = 100
-const LIMIT_MAX = 10_000
+const CALLS_PER_SEND = 10_000
 
 /** A topic's scheduled messages, to count, list, cancel and send early. Get it from `consumer.scheduled`. */
 export class ScheduledMessages {
@@ -125,9 +123,9 @@ export class ScheduledMessages {
   }
 
   /** Takes a few small requests, however many messages are scheduled. Works whether or not a worker is running. */
-  status(options: CallOptions = {}): Promise<ScheduleStatus> {
-    warnOfUnknownOptions(this.#host.cluster.warnings, 'status', options, CALL_OPTIONS)
-    return this.#withReader(options, async (reader, topic) => {
+  async status(options: CallOptions = {}): Promise<ScheduleStatus> {
+    checkOptions('status', CALL_OPTIONS, options)
+    return await this.#withReader(options, async (reader, topic) => {
       if (topic === undefined) return { count: 0, unread: 0, nextDueAt: null, overdueMs: 0 }
       // Take the time first, so that a slow read can't make a message seem overdue.
       const nowMs = this.#host.cluster.env.clock.wallMs()
@@ -152,16 +150,8 @@ export class ScheduledMessages {
 
   /** The messages that are due first, earliest first. Reads all scheduled messages to find them. @throws ConfigError */
   async list(options: ListScheduledOptions = {}): Promise<ScheduledMessage[]> {
-    warnOfUnknownOptions(this.#host.cluster.warnings, 'list', options, {
-      ...CALL_OPTIONS,
-      limit: true,
-      id: true,
-      idPrefix: true,
-      owner: true,
-      recurring: true,
-    })
-    const { limit = LIMIT_DEFAULT, id, idPrefix = '', owner, recurring } = options
-    requireBetween('limit', limit, 1, LIMIT_MAX)
+    const { limit, idPrefix } = resolveOptions('list', LIST_SCHEDULED_OPTIONS, options)
+    const { id, owner, recurring } = options
     if (id !== undefined) requireId(id)
     const principal = owner === undefined ? undefined : toPrincipal(owner)
     return await this.#withReader(options, async (reader, topic) => {
@@ -192,9 +182,9 @@ export class ScheduledMessages {
    *
    * @returns whether the id was scheduled @throws ConfigError; the errors of `producer.send`
    */
-  sendNow(id: string, options: CallOptions = {}): Promise<boolean> {
-    warnOfUnknownOptions(this.#host.cluster.warnings, 'sendNow', options, CALL_OPTIONS)
-    return this.#callIfFound(id, options, ({ offset }) => encodeSendNow(offset))
+  async sendNow(id: string, options: CallOptions = {}): Promise<boolean> {
+    checkOptions('sendNow', CALL_OPTIONS, options)
+    return await this.#callIfFound(id, options, ({ offset }) => encodeSendNow(offset))
   }
 
   /**
@@ -202,9 +192,9 @@ export class ScheduledMessages {
    *
    * @returns whether the id was scheduled @throws ConfigError; the errors of `producer.send`
    */
-  cancel(id: string, options: CallOptions = {}): Promise<boolean> {
-    warnOfUnknownOptions(this.#host.cluster.warnings, 'cancel', options, CALL_OPTIONS)
-    return this.#callIfFound(id, options, () => CANCEL_FIELDS)
+  async cancel(id: string, options: CallOptions = {}): Promise<boolean> {
+    checkOptions('cancel', CALL_OPTIONS, options)
+    return await this.#callIfFound(id, options, () => CANCEL_FIELDS)
   }
 
   /**
@@ -214,10 +204,7 @@ export class ScheduledMessages {
    * @returns their ids @throws ConfigError; the errors of `producer.send`
    */
   async cancelByOwner(owner: string, options: CancelByOwnerOptions = {}): Promise<string[]> {
-    warnOfUnknownOptions(this.#host.cluster.warnings, 'cancelByOwner', options, {
-      ...CALL_OPTIONS,
-      includeSingle: true,
-    })
+    checkOptions('cancelByOwner', CANCEL_BY_OWNER_OPTIONS, options)
     const recurring = options.includeSingle === true ? undefined : true
     const filter = { isWanted: () => true, principal: toPrincipal(owner), recurring }
     return await this.#withReader(options, async (reader, topic, signal) => {
@@ -245,8 +232,8 @@ export class ScheduledMessages {
     // An auto-created topic would lack the configs of a schedule topic.
     const producer = new Producer({ ...pickClientOptions(this.#host.options), allowAutoTopicCreation: false })
     try {
-      for (let start = 0; start < calls.length; start += LIMIT_MAX)
-        await producer.sendMany(name, calls.slice(start, start + LIMIT_MAX), { signal })
+      for (let start = 0; start < calls.length; start += CALLS_PER_SEND)
+        await producer.sendMany(name, calls.slice(start, start + CALLS_PER_SEND), { signal })
     } finally {
       await producer.close({ signal })
     }

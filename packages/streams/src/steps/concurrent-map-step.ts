@@ -2,7 +2,6 @@
  * The step of `Stream.map` with `concurrency`. A record waits in a buffer while its call runs, so a commit need not wait for any
  * call. Entries are due at once, in the order of arrival. Their due time only keeps later steps from getting ahead of them.
  */
-import { requireBetween } from '@millrace/client'
 import { isRun } from '../core/sorted-runs.ts'
 import { DEDUPLICATION_SHAPE } from '../core/stored-shape.ts'
 import type { Envelope } from './envelope.ts'
@@ -31,7 +30,6 @@ interface Calls {
   isAhead: boolean
 }
 
-const CONCURRENCY_MAX = 10_000
 /** The due time before the watermark is known. */
 const EARLIEST_MS = -8.64e15
 
@@ -46,7 +44,6 @@ export class ConcurrentMapStep extends SortStep {
   constructor(name: string, valueOf: (record: never) => unknown, concurrency: number) {
     super(name, 0)
     requireFunction('the second argument of map', valueOf, 'async ({ value }) => …')
-    requireBetween('the concurrency of map', concurrency, 1, CONCURRENCY_MAX)
     this.stores = [
       { ...SortStep.storeOf(name), isUnkeyed: true },
       { name: `_${name}-redriven`, shape: DEDUPLICATION_SHAPE, isUnkeyed: true },

@@ -3,7 +3,7 @@ import { SeenIds } from '../core/seen-ids.ts'
 import { DEDUPLICATION_SHAPE } from '../core/stored-shape.ts'
 import type { DeduplicateOptions } from '../pipeline-options.ts'
 import type { Envelope } from './envelope.ts'
-import { requireDuration, requireFunction, requireSync, resolveGrace } from './option-checks.ts'
+import { GRACE_OPTION, requireSync } from './option-checks.ts'
 import { Step } from './step.ts'
 import type { StepContext, StoreSpec } from './step.ts'
 import { toEntryPrefix } from './stored-form.ts'
@@ -15,16 +15,14 @@ export class DeduplicateStep extends Step {
   readonly #idOf: (record: never) => unknown
   readonly #seen: SeenIds
 
-  /** @throws ConfigError */
   constructor(name: string, { id, withinMs, graceMs }: DeduplicateOptions<never>) {
     super(name)
-    requireFunction('id', id, '({ value }) => value.eventId')
     this.stores = [{ name: `_${name}`, shape: DEDUPLICATION_SHAPE }]
-    this.graceMs = resolveGrace(graceMs)
+    this.graceMs = graceMs ?? GRACE_OPTION.default
     // Records pass at once, so later steps need not wait for this step's grace period.
     this.holdMs = -this.graceMs
     this.#idOf = id
-    this.#seen = new SeenIds(requireDuration('withinMs', withinMs))
+    this.#seen = new SeenIds(withinMs)
   }
 
   onRecord(context: StepContext, record: Envelope, side: number): unknown {

@@ -1,33 +1,22 @@
 /** The step of `Consumer.join` and `Stream.join`. */
+import { applyDefaults } from '@millrace/base'
 import { JoinWindow } from '../core/join-window.ts'
 import type { JoinAttempt } from '../core/join-window.ts'
 import { joinShape } from '../core/stored-shape.ts'
 import type { StreamJoinOptions } from '../pipeline-options.ts'
+import { PAIRING_OPTIONS } from '../state-options.ts'
 import { Envelope } from './envelope.ts'
 import { andThen, eachInOrder } from './maybe-async.ts'
 import type { MaybeAsync } from './maybe-async.ts'
-import {
-  requireDuration,
-  requireFunction,
-  requireSync,
-  resolveChoice,
-  resolveGrace,
-} from './option-checks.ts'
+import { requireSync } from './option-checks.ts'
 import { Step } from './step.ts'
 import type { StepContext, StoreSpec } from './step.ts'
 import { deserializeField, mayDecodeAsync, serializeBytes } from './stored-form.ts'
 import { deserializeRecord, isSerializedRecord, keyMessage, serializeRecord } from './stored-record.ts'
 
-export type AnyJoinOptions = StreamJoinOptions<unknown, unknown, unknown, string>
+export type AnyJoinOptions = StreamJoinOptions<unknown, unknown, unknown, 'inner' | 'left'>
 
 type Pair = Parameters<JoinAttempt['emit']>
-
-export const JOIN_OPTIONS: Record<keyof AnyJoinOptions, true> = {
-  withinMs: true,
-  graceMs: true,
-  kind: true,
-  combine: true,
-}
 
 export class JoinStep extends Step {
   override readonly stores: readonly StoreSpec[]
@@ -37,17 +26,16 @@ export class JoinStep extends Step {
   readonly #combine: AnyJoinOptions['combine']
   readonly #topics: readonly string[]
 
-  /** @param topics the two topics of `Consumer.join` @param leadMs see `JoinWindow` @throws ConfigError */
+  /** @param topics the two topics of `Consumer.join` @param leadMs see `JoinWindow` */
   constructor(name: string, options: AnyJoinOptions, { topics = ['two streams'], leadMs = 0 } = {}) {
     super(name)
-    const withinMs = requireDuration('withinMs', options.withinMs)
-    const kind = resolveChoice('kind', options.kind, ['inner', 'left'])
-    requireFunction('combine', options.combine, '(order, payment) => ({ order, payment })')
+    const { withinMs } = options
+    const { kind, graceMs } = applyDefaults(PAIRING_OPTIONS, options)
     // Earlier releases dropped a record when its window closed, so the partners of older records are gone.
     this.stores = [
       { name: `_${name || 'join'}`, shape: joinShape(kind, topics, withinMs), floorShiftMs: withinMs },
     ]
-    this.graceMs = resolveGrace(options.graceMs)
+    this.graceMs = graceMs
     // A pair is no older than the record that completes it. Only an unmatched record leaves long after its time.
     this.holdMs = kind === 'left' ? withinMs : 0
     this.#window = new JoinWindow(withinMs, kind === 'left', leadMs)

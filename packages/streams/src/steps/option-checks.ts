@@ -1,12 +1,12 @@
 /** Checks the options and callbacks that several steps have. */
 import { isDate } from 'node:util/types'
-import { ConfigError, requireBetween } from '@millrace/client'
+import { either, int, oneOf, type Option, withDefault } from '@millrace/base'
+import { ConfigError } from '@millrace/client'
 import { isThenable } from './maybe-async.ts'
 
 /** A thousand years, which keeps a timestamp plus a duration within the safe integer range. */
 const DURATION_MS_MAX = 1000 * 366 * 24 * 3_600_000
 
-const GRACE_MS = 1000
 /** The latest time that a `Date` can hold. */
 const TIME_MS_MAX = 8.64e15
 
@@ -15,29 +15,15 @@ export function requireFunction(name: string, given: unknown, example: string): 
   if (typeof given !== 'function') throw new ConfigError(`${name} must be a function, such as ${example}`)
 }
 
-/** @throws ConfigError */
-export function requireDuration(name: string, durationMs: number, min = 0): number {
-  requireBetween(name, durationMs, min, DURATION_MS_MAX)
-  return durationMs
+export function duration(min: number): Option<number> {
+  return int(min, DURATION_MS_MAX)
 }
 
-/** @throws ConfigError */
-export function resolveGrace(graceMs: number = GRACE_MS): number {
-  return requireDuration('graceMs', graceMs)
+export function durationOrInfinity(min: number): Option<number> {
+  return either(duration(min), oneOf([Infinity]))
 }
 
-/** @returns `given`, or the first choice if it is undefined @throws ConfigError */
-export function resolveChoice<const Choice extends string>(
-  name: string,
-  given: unknown,
-  choices: readonly Choice[],
-): Choice {
-  const found = choices.find((choice) => choice === (given ?? choices[0]))
-  if (found !== undefined) return found
-  throw new ConfigError(
-    `${name} must be ${choices.map((each) => `'${each}'`).join(' or ')}, not ${JSON.stringify(given)}`,
-  )
-}
+export const GRACE_OPTION = withDefault(duration(0), 1000)
 
 /** @returns the same value @throws TypeError for a promise, which would be stored as an empty object */
 export function requireSync<Value>(name: string, value: Value): Value {

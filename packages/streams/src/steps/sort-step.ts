@@ -12,7 +12,7 @@ import { SORT_SHAPE } from '../core/stored-shape.ts'
 import type { Envelope } from './envelope.ts'
 import { andThen } from './maybe-async.ts'
 import type { MaybeAsync } from './maybe-async.ts'
-import { resolveGrace } from './option-checks.ts'
+import { GRACE_OPTION } from './option-checks.ts'
 import { PACK_BYTES_MAX, PackedRecord, packRecord, timeAt } from './packed-record.ts'
 import { Step } from './step.ts'
 import type { DueRecord, StepContext, StoreSpec, TaskView } from './step.ts'
@@ -32,7 +32,7 @@ export class SortStep extends Step {
   constructor(name: string, graceMs: number | undefined) {
     super(name)
     this.stores = [SortStep.storeOf(name)]
-    this.graceMs = resolveGrace(graceMs)
+    this.graceMs = graceMs ?? GRACE_OPTION.default
   }
 
   static storeOf(name: string): StoreSpec {

@@ -1,10 +1,13 @@
 /** Declares a store. */
-import { ConfigError, processWarnings, registrationOf, warnOfUnknownOptions } from '@millrace/client'
+import { type OptionTable, withDefault } from '@millrace/base'
+import { ConfigError, registrationOf, resolveOptions } from '@millrace/client'
 import type { Serde } from '@millrace/client'
 import type { Store } from '@millrace/handlers'
-import { requireDuration } from './option-checks.ts'
+import { durationOrInfinity } from './option-checks.ts'
 
 const NAME = /^[A-Za-z0-9][\w-]{0,63}$/
+
+export const STORE_OPTIONS = { ttlMs: withDefault(durationOrInfinity(1), Infinity) } satisfies OptionTable<Parameters<typeof store>[2] & object>
 
 /**
  * Declares a store: one value for each key, which a transform reads and changes through `state`. With `json()`, values may
@@ -24,14 +27,12 @@ export function store<Value, Input = Value>(
   serde: Serde<Value, Input>,
   options: { readonly ttlMs?: number | undefined } = {},
 ): Store<Value, Input> {
-  warnOfUnknownOptions(processWarnings, 'store', options, { ttlMs: true })
-  const { ttlMs = Infinity } = options
+  const { ttlMs } = resolveOptions('store', STORE_OPTIONS, options)
   if (typeof name !== 'string' || !NAME.test(name))
     throw new ConfigError(
       `a store's name has up to 64 ASCII letters, digits, '_' and '-', and begins with a letter or digit; ${JSON.stringify(name)} does not`,
     )
   requireStoreSerde(`the store ${name}`, serde)
-  if (ttlMs !== Infinity) requireDuration('ttlMs', ttlMs, 1)
   return { name, serde, ttlMs }
 }
 

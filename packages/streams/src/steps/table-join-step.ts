@@ -1,13 +1,15 @@
 /** The step of `Stream.joinTable`. A `SortStep` before it holds each record until the table's watermark has passed it too. */
+import { applyDefaults } from '@millrace/base'
 import { partitionName } from '@millrace/client'
 import { ParseCache } from '../core/parse-cache.ts'
 import { TABLE_JOIN_SHAPE } from '../core/stored-shape.ts'
 import { VersionedRows } from '../core/versioned-rows.ts'
+import { TABLE_JOIN_OPTIONS } from '../pipeline-options.ts'
 import type { TableJoinOptions } from '../pipeline-options.ts'
 import type { Envelope } from './envelope.ts'
 import { andThen } from './maybe-async.ts'
 import type { MaybeAsync } from './maybe-async.ts'
-import { requireDuration, requireFunction, requireSync, resolveChoice } from './option-checks.ts'
+import { requireSync } from './option-checks.ts'
 import { RecentTimes } from './recent-times.ts'
 import type { SortStep } from './sort-step.ts'
 import { Step } from './step.ts'
@@ -21,9 +23,6 @@ interface ParsedRow {
   primitive?: Pick<Envelope, 'value'>
 }
 
-/** Longer than a month, so that a record whose monthly window is open finds its row. */
-const HISTORY_MS = 35 * 24 * 3_600_000
-
 export class TableJoinStep extends Step {
   override readonly stores: readonly StoreSpec[]
   readonly #buffer: SortStep
@@ -34,15 +33,13 @@ export class TableJoinStep extends Step {
   readonly #unmatched = new RecentTimes()
   readonly #rows = new ParseCache((stored): ParsedRow => ({ parsed: parseRecord('', stored) }))
 
-  /** @throws ConfigError */
-  constructor(buffer: SortStep, { combine, kind, historyMs = HISTORY_MS }: AnyTableJoinOptions) {
+  constructor(buffer: SortStep, options: AnyTableJoinOptions) {
     super(buffer.name)
-    requireFunction('combine', combine, '(usage, plan) => usage.units * plan.price')
     this.stores = [{ name: `_${buffer.name}`, shape: TABLE_JOIN_SHAPE }]
     this.#buffer = buffer
-    this.#combine = combine
-    this.#isLeftJoin = resolveChoice('kind', kind, ['inner', 'left']) === 'left'
-    this.#historyMs = requireDuration('historyMs', historyMs)
+    this.#combine = options.combine
+    this.#isLeftJoin = options.kind === 'left'
+    this.#historyMs = applyDefaults(TABLE_JOIN_OPTIONS, options).historyMs
   }
 
   onRecord(context: StepContext, record: Envelope, side: number): unknown {

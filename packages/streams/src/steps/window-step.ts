@@ -1,4 +1,5 @@
 /** The step of `Consumer.aggregate` and `Stream.aggregate`. */
+import { applyDefaults } from '@millrace/base'
 import { ConfigError, requireBetween } from '@millrace/client'
 import type { Warnings } from '@millrace/client'
 import type { WindowResult } from '@millrace/handlers'
@@ -16,6 +17,7 @@ import type {
   WindowSettings,
 } from '../core/windows.ts'
 import type { WriteBuffer } from '../core/write-buffer.ts'
+import { WINDOW_OPTIONS } from '../state-options.ts'
 import type {
   Aggregation,
   CalendarWindow,
@@ -24,10 +26,10 @@ import type {
 } from '../state-options.ts'
 import { Aggregates } from './aggregates.ts'
 import type { Item } from './aggregates.ts'
-import { CALENDAR_UNITS, CalendarWindows, WEEKDAYS } from './calendar-windows.ts'
+import { CalendarWindows, WEEKDAYS } from './calendar-windows.ts'
 import { Envelope } from './envelope.ts'
 import { andThen, eachInOrder } from './maybe-async.ts'
-import { requireDuration, requireFunction, resolveChoice, resolveGrace } from './option-checks.ts'
+import { requireFunction } from './option-checks.ts'
 import { Step } from './step.ts'
 import type { StepContext, StoreSpec } from './step.ts'
 import { toIdPart } from './stored-form.ts'
@@ -36,25 +38,6 @@ import { keyMessage } from './stored-record.ts'
 export type AnyAggregation = Aggregation<never, unknown>
 
 type GivenWindow = Partial<TimeWindows & Sessions & CalendarWindow>
-
-export const AGGREGATE_OPTIONS: Record<keyof AnyAggregation, true> = {
-  window: true,
-  initial: true,
-  add: true,
-  merge: true,
-  serde: true,
-  emit: true,
-}
-export const WINDOW_OPTIONS: Record<keyof GivenWindow, true> = {
-  sizeMs: true,
-  advanceMs: true,
-  gapMs: true,
-  calendar: true,
-  timeZone: true,
-  weekStart: true,
-  graceMs: true,
-  allowedLatenessMs: true,
-}
 
 const WINDOWS_PER_RECORD_MAX = 1000
 
@@ -71,9 +54,9 @@ export class WindowStep extends Step {
   constructor(name: string, options: AnyAggregation, { hasBy = false, writesJson = false } = {}) {
     super(name)
     this.#aggregates = new Aggregates(`sum of a window${name && ` of the step ${name}`}`, options, writesJson)
-    const window: GivenWindow = (options.window as GivenWindow | undefined) ?? {}
-    const emitsUpdates = resolveChoice('emit', options.emit, ['final', 'updates']) === 'updates'
-    const latenessMs = requireDuration('window.allowedLatenessMs', window.allowedLatenessMs ?? 0)
+    const window: GivenWindow = options.window
+    const emitsUpdates = options.emit === 'updates'
+    const { graceMs, allowedLatenessMs: latenessMs } = applyDefaults(WINDOW_OPTIONS, window)
     // Every update already replaces the previous one, so the window simply stays open for the allowed lateness.
     const { windows, shape } = resolveWindows(window, options, {
       emitsUpdates,
@@ -83,7 +66,7 @@ export class WindowStep extends Step {
     this.stores = [
       { name: `_${name || 'windows'}`, shape: aggregateShape(shape, hasBy, emitsUpdates), entriesPerKey },
     ]
-    this.graceMs = resolveGrace(window.graceMs) + (emitsUpdates ? latenessMs : 0)
+    this.graceMs = graceMs + (emitsUpdates ? latenessMs : 0)
     // An update leaves at once, and like a correction, it does not make later steps wait for the allowed lateness.
     this.holdMs = emitsUpdates ? -latenessMs : (window.gapMs ?? 0)
     this.revisesResults = emitsUpdates || latenessMs > 0
@@ -166,26 +149,24 @@ function resolveWindows(
   { merge }: AnyAggregation,
   settings: WindowSettings,
 ): { windows: Windows; shape: WindowShape } {
-  const { sizeMs, advanceMs = sizeMs, gapMs, calendar, timeZone = 'UTC', weekStart } = window
+  const { sizeMs, advanceMs = sizeMs, gapMs, calendar } = window
+  const { timeZone, weekStart } = applyDefaults(WINDOW_OPTIONS, window)
   const kinds = [advanceMs, gapMs, calendar ?? window.timeZone].filter((each) => each !== undefined)
   if (kinds.length !== 1 || (sizeMs ?? gapMs ?? calendar) === undefined)
     throw new ConfigError(
       'window must be { sizeMs }, { sizeMs, advanceMs }, { gapMs } or { calendar, timeZone }, each with an optional graceMs',
     )
-  if (weekStart !== undefined && calendar !== 'week')
+  if (window.weekStart !== undefined && calendar !== 'week')
     throw new ConfigError("window.weekStart needs calendar: 'week'")
   if (gapMs !== undefined) {
-    requireDuration('window.gapMs', gapMs, 1)
     requireFunction('merge, which sessions need,', merge, '(earlier, later) => earlier + later')
     return { windows: new SessionWindows(gapMs, settings), shape: { gapMs } }
   }
   if (sizeMs === undefined) {
-    const unit = resolveChoice('window.calendar', calendar, CALENDAR_UNITS)
-    const weekday = resolveChoice('window.weekStart', weekStart, WEEKDAYS)
-    const windows = new FixedWindows(new CalendarWindows(unit, timeZone, WEEKDAYS.indexOf(weekday)), settings)
-    return { windows, shape: { calendar: unit === 'week' ? `week from ${weekday}` : unit, timeZone } }
+    const bounds = new CalendarWindows(calendar!, timeZone, WEEKDAYS.indexOf(weekStart))
+    const shape = { calendar: calendar === 'week' ? `week from ${weekStart}` : calendar!, timeZone }
+    return { windows: new FixedWindows(bounds, settings), shape }
   }
-  requireDuration('window.sizeMs', sizeMs, 1)
   requireBetween('window.advanceMs', advanceMs!, 1, sizeMs)
   if (sizeMs / advanceMs! > WINDOWS_PER_RECORD_MAX)
     throw new ConfigError(

@@ -1,12 +1,12 @@
 /** Everything that a stateful run does, as `planRun` has derived it from the application's arguments. */
-import { ConfigError, requireBetween, withDefaults } from '@millrace/client'
-import type { AnyMessage, Attempt, Output, Route } from '@millrace/handlers'
+import { applyDefaults } from '@millrace/base'
+import type { Attempt, Output, Route } from '@millrace/handlers'
+import { SCHEDULER_OPTIONS } from '@millrace/reader'
 import type { SchedulerOptions } from '@millrace/reader'
-import type { StateOptions } from '../state-options.ts'
 import type { Stage } from '../steps/stage.ts'
 import type { TaskPolicy } from './task-policy.ts'
 
-export type StateSettings = typeof DEFAULTS & Pick<StateOptions<AnyMessage>, 'stateDirectory'>
+export type StateSettings = SchedulerOptions & { readonly stateBytesMax: number }
 
 export interface StatePlan extends StateSettings, Pick<Route, 'serdesOf'> {
   /** Upstream stages come first. */
@@ -23,20 +23,6 @@ export interface StatePlan extends StateSettings, Pick<Route, 'serdesOf'> {
   readonly policy: TaskPolicy
 }
 
-/** `stateBytesMax` is small by default, because V8 lets its heap grow to four times the live data. */
-const DEFAULTS = { stateBytesMax: 10 * 1024 * 1024 }
-
-export const STATE_OPTION_NAMES: readonly string[] = Object.keys({
-  ...DEFAULTS,
-  stateDirectory: true,
-} satisfies Record<keyof SchedulerOptions, unknown>)
-
-/** @throws ConfigError that names the option */
-export function resolveStateSettings(options: StateOptions<AnyMessage>): StateSettings {
-  const { stateBytesMax } = withDefaults(DEFAULTS, options)
-  const { stateDirectory } = options
-  if (stateBytesMax !== Infinity) requireBetween('stateBytesMax', stateBytesMax, 0, Number.MAX_SAFE_INTEGER)
-  if (stateDirectory !== undefined && (typeof stateDirectory !== 'string' || stateDirectory === ''))
-    throw new ConfigError('stateDirectory must be the path of a directory')
-  return { stateBytesMax, stateDirectory }
+export function resolveStateSettings(options: SchedulerOptions): StateSettings {
+  return { ...applyDefaults(SCHEDULER_OPTIONS, options), stateDirectory: options.stateDirectory }
 }

@@ -1,13 +1,5 @@
-import { ConfigError } from '@millrace/client'
 import { expect, it } from 'vitest'
-import {
-  requireDuration,
-  requireFunction,
-  requireSync,
-  resolveChoice,
-  resolveGrace,
-  toTimestampMs,
-} from '../../src/steps/option-checks.ts'
+import { GRACE_OPTION, requireFunction, requireSync, toTimestampMs } from '../../src/steps/option-checks.ts'
 
 const THOUSAND_YEARS_MS = 31_622_400_000_000
 
@@ -17,20 +9,8 @@ it('requires a function, and shows an example', () => {
 })
 
 it('accepts whole durations up to a thousand years, and defaults the grace period to a second', () => {
-  expect([undefined, 0, THOUSAND_YEARS_MS].map((ms) => resolveGrace(ms))).toEqual([
-    1000,
-    0,
-    THOUSAND_YEARS_MS,
-  ])
-  for (const ms of [-1, 0.5, NaN, '5', null, THOUSAND_YEARS_MS + 1])
-    expect(() => resolveGrace(ms)).toThrow(ConfigError)
-  expect(() => requireDuration('gapMs', 0, 1)).toThrow('gapMs')
-})
-
-it('defaults to the first choice, and lists the choices for a wrong one', () => {
-  const resolve = (given) => resolveChoice('kind', given, ['inner', 'left'])
-  expect([undefined, 'left'].map(resolve)).toEqual(['inner', 'left'])
-  expect(() => resolve('outer')).toThrow(`kind must be 'inner' or 'left', not "outer"`)
+  expect([GRACE_OPTION.default, ...[0, THOUSAND_YEARS_MS].map(GRACE_OPTION.accepts)]).toEqual([1000, true, true])
+  expect([-1, 0.5, NaN, '5', null, THOUSAND_YEARS_MS + 1].filter(GRACE_OPTION.accepts)).toEqual([])
 })
 
 it('rejects a promise, without leaving its rejection unhandled', () => {

@@ -1,5 +1,7 @@
+import { checkOptions } from '@millrace/client'
 import { parseTimeHeader } from '@millrace/handlers'
 import { topicHash } from '@millrace/protocol'
+import { STATE_OPTIONS } from '../../src/state-options.ts'
 import { expect, it } from 'vitest'
 import { range } from '../../../handlers/test/run/run-rig.ts'
 import { OutputTime, StageOutput } from '../../src/time/stage-output.ts'
@@ -73,5 +75,5 @@ it.each([
   { time: 'at' },
   { outputs: [1] },
 ])('rejects %j', (options) => {
-  expect(() => resolveTimeSettings(options)).toThrow(Object.keys(options)[0])
+  expect(() => checkOptions('transform', STATE_OPTIONS, options)).toThrow(Object.keys(options)[0])
 })
