@@ -6,7 +6,7 @@ import { resolveGroupOptions } from '../../packages/reader/src/group/group-optio
 import { resolveRunSettings } from '../../packages/handlers/src/run/run-settings.ts'
 import { resolveStateSettings } from '../../packages/streams/src/task/state-plan.ts'
 import { resolveTimeSettings } from '../../packages/streams/src/time/time-settings.ts'
-import { resolveGrace } from '../../packages/streams/src/steps/option-checks.ts'
+import { GRACE_OPTION } from '../../packages/streams/src/steps/option-checks.ts'
 import { WindowStep } from '../../packages/streams/src/steps/window-step.ts'
 import { resolveTransformSettings } from '../../packages/handlers/src/transform/transform-options.ts'
 import { resolveProducerOptions } from '../../packages/producer-client/src/producer-options.ts'
@@ -38,7 +38,7 @@ it('a number that a comment calls the default is the default', () => {
     ...group,
     ...resolveStateSettings({}),
     ...resolveTimeSettings({}),
-    graceMs: resolveGrace(),
+    graceMs: GRACE_OPTION.default,
     // A step that emits updates adds the allowed lateness to its grace period.
     allowedLatenessMs: new WindowStep('', {
       window: { sizeMs: 1, graceMs: 0 },

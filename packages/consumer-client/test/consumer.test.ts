@@ -37,10 +37,10 @@ it('a call that cannot work is refused at once, with what is wrong', () =>
       [() => client.subscribe('flights', { commit: 'never' }), /commit must be/],
       [() => client.subscribe(/^fl/).pause([{ topic: 'trips', partition: 0 }]), /does not read trips-0/],
       [() => client.run('retry.billing.5', handler), /is a retry topic of this group/],
-      [() => client.deadLetters({ topic: 5 }), /topic must be the name/],
+      [() => client.deadLetters({ topic: 5 }), /topic must be a topic or its name/],
       [() => client.deadLetters({ topic: 'a b' }), /not a legal topic name/],
       [() => client.deadLetters({ group: '' }), /belong to a group/],
-      [() => consumer({ group: '' }), /needs the name of its group/],
+      [() => consumer({ group: '' }), /group must be the name of a group/],
     ]
     for (const [call, message] of calls) {
       expect(call).toThrow(ConfigError)
@@ -48,29 +48,22 @@ it('a call that cannot work is refused at once, with what is wrong', () =>
     }
   }))
 
-it('each method warns of an option that it ignores, and of no other', () =>
-  watched(async ({ consumer, expectWarnings, until }) => {
+it('each method rejects the options of the others', () =>
+  watched(async ({ consumer }) => {
     const client = consumer()
-    const { signal } = new AbortController()
     const [batches, output] = [{ batchSize: 5 }, { outputBytesMax: 5 }]
-    client.read('flights', { ...START, signal, typo: 1 })
-    client.assign([], { signal, typo: 1 })
-    client.table(flights, { signal, typo: 1 })
-    client.subscribe('flights', { signal, typo: 1 })
-    client.deadLetters({ group: 'audit', typo: 1 })
-    client.run('flights', handler, { signal, ...batches, ...output, retry: { attempts: 1, typo: 1 } })
-    client.runBatches('flights', handler, { ...batches, ...output })
-    client.transform('flights', handler, { ...batches, ...output })
-    expectWarnings(
-      ...['read', 'assign', 'table', 'subscribe', 'deadLetters'].map((name) => `${name} has no option typo`),
-      'run has no option batchSize',
-      'run has no option outputBytesMax',
-      'retry has no option typo',
-      'runBatches has no option outputBytesMax',
-      'transform has no option batchSize',
-    )
-    await until(client.close())
-    expectWarnings(...['run', 'runBatches', 'transform'].map((name) => `${name} returns at once`))
+    const calls = {
+      'read has no option commit': () => client.read('flights', { ...START, commit: 'manual' }),
+      'assign has no option from': () => client.assign([], START),
+      'an item of assign has no option untill': () => client.assign([{ ...FIRST, ...START, offset: 0, untill: 'end' }]),
+      'table has no option from': () => client.table(flights, START),
+      'subscribe has no option until': () => client.subscribe('flights', { until: 'end' }),
+      'run has no option batchSize': () => client.run('flights', handler, batches),
+      'work has no option aheadMax': () => client.work('flights', handler, { aheadMax: 5 }),
+      'runBatches has no option outputBytesMax': () => client.runBatches('flights', handler, { ...batches, ...output }),
+      'transform has no option batchSize': () => client.transform('flights', handler, { ...output, ...batches }),
+    }
+    for (const [problem, call] of Object.entries(calls)) expect(call).toThrow(problem)
   }))
 
 it('a closed consumer starts nothing, and its readers refuse to go on', () =>

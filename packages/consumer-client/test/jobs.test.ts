@@ -98,7 +98,7 @@ describe('a queue whose group has never run', () => {
       for (const topics of [['a', 'b'], /a/]) expect(() => rig.consumer().jobs(topics)).toThrow('one topic')
       const jobs = rig.consumer().jobs('orders')
       for (const options of [undefined, { state: 'failed' }])
-        await expect(jobs.list(options)).rejects.toThrow('list needs the state')
+        await expect(jobs.list(options)).rejects.toThrow("state must be 'waiting'")
       await expect(jobs.list({ state: 'active', limit: 0 })).rejects.toThrow('limit')
       await expect(jobs.get(7)).rejects.toThrow("a job's id")
     }))

@@ -42,7 +42,7 @@ it.each([
   [{ key: null }, 'key is null'],
   [{ key: 7 }, "does not fit the topic's key serde: expected a string"],
   [{ keys: ['ada'], ...ALL }, 'has no option keys'],
-  [{ filter: true }, 'must be functions'],
+  [{ filter: true }, 'filter must be a function'],
   [{ filter: async () => false }, "can't be asynchronous"],
   [{ filter: () => Promise.reject(new Error('no database')) }, "can't be asynchronous"],
   [{ filter: () => [] }, 'must return true or false'],
@@ -146,8 +146,8 @@ it('an item keeps what JSON.stringify would lose', () => {
   )
 })
 
-it('the constructor rejects wrong arguments, and warns of unknown options', () =>
-  withFeeds(async ({ consumer, until, expectWarnings }) => {
+it('the constructor rejects wrong arguments and unknown options', () =>
+  withFeeds(async ({ consumer, until }) => {
     const client = consumer()
     expect(() => new Feed({ bootstrap: 'here' }, flights)).toThrow('needs a Consumer')
     expect(() => new Feed(client, [flights])).toThrow('takes one topic')
@@ -159,8 +159,7 @@ it('the constructor rejects wrong arguments, and warns of unknown options', () =
       { onFailure: 'retry' },
     ])
       expect(() => new Feed(client, flights, options)).toThrow(`${Object.keys(options)[0]} must be`)
-    await new Feed(client, flights, { bufferByte: 1 }).close()
-    expectWarnings('did you mean bufferBytes')
+    expect(() => new Feed(client, flights, { bufferByte: 1 })).toThrow('did you mean bufferBytes')
     await until(client.close())
     expect(() => new Feed(client, flights)).toThrow('the consumer is closed')
   }))

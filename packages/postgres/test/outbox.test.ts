@@ -141,7 +141,7 @@ describe('send', () => {
     await expect(new Outbox({ name: 'none' }).send(db, name, { value: '' })).rejects.toThrow('outbox.ddl()')
     expect((await db.query(`SELECT FROM ${name}_outbox`)).rows).toEqual([])
     for (const bad of ['', 'a"b', 'a'.repeat(41)])
-      expect(() => new Outbox({ name: bad })).toThrow('needs a name')
+      expect(() => new Outbox({ name: bad })).toThrow('name must be up to 40 letters')
   })
 
   it('a registry serde gets its schema id from the option cluster, or says that it needs one', async () => {

@@ -57,7 +57,7 @@ const DELAYS_MAX = 16
 
 /** Checks each option on its own. Some options of other methods get a remedy of their own. @throws ConfigError */
 export function checkRunOptions(method: string, table: AnyOptionTable, options: AnyRunOptions): void {
-  const { commit, autoCommit, order, onFailure } = options as Record<string, unknown>
+  const { commit, autoCommit, order, onFailure, transactionalId } = options as Record<string, unknown>
   if (commit === 'manual' || autoCommit === false)
     throw new ConfigError(
       'a run commits each message when its handler has returned, so it has no manual commits: leave out commit and autoCommit, or use subscribe',
@@ -68,6 +68,8 @@ export function checkRunOptions(method: string, table: AnyOptionTable, options: 
     throw new ConfigError(
       "work can't stop at a failed job, because other workers would get it: set onFailure to 'dead-letter' or 'skip', or use run",
     )
+  if (transactionalId !== undefined && 'transactionTimeoutMs' in table)
+    throw new ConfigError(`${method} makes its own transactional id, which begins with the group's name: leave out transactionalId`)
   checkOptions(method, table, options, { otherNames: OTHER_NAMES })
 }
 

@@ -41,11 +41,11 @@ function withLetters(test) {
 }
 
 it('a selection that cannot work is refused before anything is read', () =>
-  withLetters(async ({ letters, list, cluster, until, expectWarnings }) => {
+  withLetters(async ({ letters, list, cluster, until }) => {
     const selections = [
       [{ filter: 'TypeError' }, 'filter must be a function'],
       [{ until: 5 }, 'until must be a list'],
-      [{ until: [{ partition: 0 }] }, 'each entry of until must be'],
+      [{ until: [{ partition: 0 }] }, 'each of until must be'],
       [{ at: { partition: -1, offset: 0 } }, 'at must be'],
       [{ at: { partition: 0, offset: 0.5 } }, 'at must be'],
     ]
@@ -56,11 +56,11 @@ it('a selection that cannot work is refused before anything is read', () =>
     await expect(list({ after: null })).rejects.toThrow('after must be')
     await expect(until(letters.get())).rejects.toThrow('the place of a dead letter must be')
     for (const allowSources of ['orders', [5]])
-      await expect(until(letters.plan({ allowSources }))).rejects.toThrow('allowSources must be a list')
+      await expect(until(letters.plan({ allowSources }))).rejects.toThrow('allowSources must be a')
     await expect(until(letters.plan({ allowSources: ['or*'] }))).rejects.toThrow('Name each topic in full')
     expect(cluster.seen).toEqual([])
-    expect(await list({ limit: 1, after: { partition: 0, offset: 0 } })).toEqual([1, 2])
-    expectWarnings('list has no option limit')
+    await expect(list({ limit: 1 })).rejects.toThrow('list has no option limit')
+    expect(await list({ after: { partition: 0, offset: 0 } })).toEqual([1, 2])
   }))
 
 it('a call ends at its time limit or with its signal, and leaves no listener', () =>

@@ -1,4 +1,6 @@
 /** The rate limit, `retry.afterMs` and the breaker, against a real broker in virtual time. */
+import { RUN_OPTIONS } from '../../src/run/run-options.ts'
+import { checkRunOptions } from '../../src/run/run-settings.ts'
 import { describe, expect, it } from 'vitest'
 import { sampledSuites, sampledTests } from '../../../../test/rig/volume.ts'
 import { resolveThrottle } from '../../src/run/throttle-settings.ts'
@@ -319,22 +321,25 @@ sampledTests(1, [
 )
 
 it.each([
-  [{ rateLimit: 100 }, 'rateLimit must have max and perMs'],
-  [{ rateLimit: { max: 10, duration: 1000 } }, 'such as { max: 100, perMs: 1000 }'],
+  [{ rateLimit: 100 }, 'such as { max: 100, perMs: 1000 }'],
+  [{ rateLimit: { max: 10, duration: 1000 } }, 'rateLimit has no option duration: it has max, perMs'],
   [{ rateLimit: { max: 0, perMs: 1000 } }, 'rateLimit.max must be a whole number from 1'],
   [{ rateLimit: { max: 1, perMs: '1s' } }, 'rateLimit.perMs must be'],
   [{ retry: { afterMs: 500 } }, 'For a fixed wait, set retry.backoffMs'],
   [{ retry: { afterMs: async () => 1 } }, 'must not be async'],
   [{ retry: { afterMaxMs: -1 } }, 'retry.afterMaxMs must be'],
-  [{ breaker: 'on' }, 'breaker needs a check'],
-  [{ breaker: null }, 'breaker needs a check'],
-  [{ breaker: true }, 'breaker needs a check'],
+  [{ breaker: 'on' }, 'an object such as { check'],
+  [{ breaker: null }, 'an object such as { check'],
+  [{ breaker: true }, 'an object such as { check'],
   [{ breaker: { failures: 3 } }, 'breaker needs a check'],
   [{ breaker: { ...NO_CHECK, failures: 0 } }, 'breaker.failures must be'],
   [{ breaker: { check: true } }, 'breaker.check must be a function'],
   [{ breaker: { check() {}, outageMaxMs: 5 } }, 'leave out breaker.outageMaxMs'],
 ])('a run refuses %j', (options, text) => {
-  expect(() => resolveThrottle(options)).toThrow(text)
+  expect(() => {
+    checkRunOptions('run', RUN_OPTIONS, options)
+    resolveThrottle(options)
+  }).toThrow(text)
 })
 
 it.each([

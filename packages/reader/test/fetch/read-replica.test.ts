@@ -106,6 +106,6 @@ describe('a consumer with a rack', () => {
   })
 
   it('refuses a rack that is no name', async () => {
-    await expect(readerRig({ rack: 1 as never })).rejects.toThrow('rack must be a name')
+    await expect(readerRig({ rack: 1 as never })).rejects.toThrow('rack must be a string')
   })
 })

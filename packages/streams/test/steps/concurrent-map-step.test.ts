@@ -184,8 +184,8 @@ it('goes on when its input gains partitions', () =>
 
 it.each([
   [[() => 1, { concurrency: 2 }], "map with concurrency takes the step's name first"],
-  [['m', () => 1], 'map needs an object with options: concurrency'],
-  [['m', () => 1, { concurrency: 0 }], 'the concurrency of map'],
+  [['m', () => 1], 'concurrency must be a whole number'],
+  [['m', () => 1, { concurrency: 0 }], 'concurrency must be a whole number from 1'],
 ])('rejects the arguments %j', (args, message) =>
   withPipeline(async ({ start }) => {
     const steps = source().map(...args)
