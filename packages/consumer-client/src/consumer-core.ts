@@ -2,7 +2,18 @@
 import { jobRetryTopic, retryGroup } from '@millrace/base'
 import { ClosedError, Cluster, ConfigError, createConnectionSharing, MessagingTracer } from '@millrace/client'
 import type { ClientOptions } from '@millrace/client'
-import { GroupMember, LoopWork, parseGroupStart, WaitTimeout, createReadPlan, ProcessSpans, Reader, resolveConsumerOptions, resolveGroupOptions, type ReaderPlan } from '@millrace/reader'
+import {
+  GroupMember,
+  LoopWork,
+  parseGroupStart,
+  WaitTimeout,
+  createReadPlan,
+  ProcessSpans,
+  Reader,
+  resolveConsumerOptions,
+  resolveGroupOptions,
+  type ReaderPlan,
+} from '@millrace/reader'
 import type {
   ConsumedTopic,
   ConsumerOptions,

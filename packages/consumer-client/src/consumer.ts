@@ -1,7 +1,31 @@
 /** The `Consumer` class: the public methods, with their types and docs. */
-import { CALL_OPTIONS, checkOptions, ClosedError, ConfigError, rawTopic, rejectListener } from '@millrace/client'
+import {
+  CALL_OPTIONS,
+  checkOptions,
+  ClosedError,
+  ConfigError,
+  rawTopic,
+  rejectListener,
+} from '@millrace/client'
 import type { CallOptions, SkipOverloadIf, TopicName, TopicPattern, TypedPattern } from '@millrace/client'
-import { ASSIGN_OPTIONS, ASSIGNMENT_OPTIONS, commitModeOf, createReadPlan, FEED_HOST, GroupReader, LoopWork, newCursor, OTHER_CONSUMER_NAMES, parsePosition, parseSubscription, parseUntil, READ_OPTIONS, Reader, shouldWaitForTopics, SUBSCRIBE_OPTIONS } from '@millrace/reader'
+import {
+  ASSIGN_OPTIONS,
+  ASSIGNMENT_OPTIONS,
+  commitModeOf,
+  createReadPlan,
+  FEED_HOST,
+  GroupReader,
+  LoopWork,
+  newCursor,
+  OTHER_CONSUMER_NAMES,
+  parsePosition,
+  parseSubscription,
+  parseUntil,
+  READ_OPTIONS,
+  Reader,
+  shouldWaitForTopics,
+  SUBSCRIBE_OPTIONS,
+} from '@millrace/reader'
 import type {
   Assignment,
   BatchOf,
@@ -61,7 +85,13 @@ type AnyTopics = OneOrMore<string | RegExp | TypedTopics<unknown, unknown>>
 const OTHER_NAMES = { otherNames: OTHER_CONSUMER_NAMES }
 
 /** An item of `assign` may be a copy of a result of `Admin`, and then has these fields. */
-const ADMIN_FIELDS = { ...OTHER_NAMES, ignored: 'offset leaderEpoch timestamp topicId metadata share skipped leader replicas isr offlineReplicas eligibleLeaderReplicas lastKnownElr'.split(' ') }
+const ADMIN_FIELDS = {
+  ...OTHER_NAMES,
+  ignored:
+    'offset leaderEpoch timestamp topicId metadata share skipped leader replicas isr offlineReplicas eligibleLeaderReplicas lastKnownElr'.split(
+      ' ',
+    ),
+}
 
 /**
  * Reads partitions from positions that you choose, with `read` and `assign`. Or reads as a member of a group, with
@@ -247,7 +277,9 @@ export class Consumer {
   ): GroupReader<Key, Value> {
     const group = this.#core.requireGroup('subscribe')
     if (typeof options === 'function')
-      throw new ConfigError("a handler is the second argument of run: consumer.run('orders', handler, options)")
+      throw new ConfigError(
+        "a handler is the second argument of run: consumer.run('orders', handler, options)",
+      )
     checkOptions('subscribe', SUBSCRIBE_OPTIONS, options, OTHER_NAMES)
     const { serdes, pattern, patternSerdesOf } = parseSubscription('subscribe', topics)
     const untyped = rawTopic('')

@@ -1,6 +1,23 @@
 /** What `Consumer.jobs` returns. It joins no group and acquires no record, so it needs no worker and disturbs none. */
-import { custom, int, jobRetryTopic, mapConcurrent, oneOf, type OptionTable, required, sumField, text } from '@millrace/base'
-import { BrokerError, CALL_OPTIONS, checkOptions, ConfigError, listOffsetsOfGroup, resolveOptions } from '@millrace/client'
+import {
+  custom,
+  int,
+  jobRetryTopic,
+  mapConcurrent,
+  oneOf,
+  type OptionTable,
+  required,
+  sumField,
+  text,
+} from '@millrace/base'
+import {
+  BrokerError,
+  CALL_OPTIONS,
+  checkOptions,
+  ConfigError,
+  listOffsetsOfGroup,
+  resolveOptions,
+} from '@millrace/client'
 import { withinScope } from '@millrace/client'
 import type { CallOptions } from '@millrace/client'
 import {
@@ -54,7 +71,10 @@ export interface ListJobsOptions extends CallOptions {
 export const LIST_JOBS_OPTIONS = {
   ...CALL_OPTIONS,
   state: required(
-    custom("'waiting', 'active' or 'delayed'. consumer.deadLetters() lists failed jobs", oneOf(['waiting', 'active', 'delayed']).accepts),
+    custom(
+      "'waiting', 'active' or 'delayed'. consumer.deadLetters() lists failed jobs",
+      oneOf(['waiting', 'active', 'delayed']).accepts,
+    ),
   ),
   limit: int(1, 10_000, 100),
 } satisfies OptionTable<ListJobsOptions>
@@ -369,7 +389,9 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
 
   async #findDueRetry(records: UnfinishedRecords, id: string): Promise<StoredJob | null> {
     let latest: StoredJob | null = null
-    for (const partition of await records.describe(this.#retryTopic, { rangesMax: LIST_JOBS_OPTIONS.limit.max })) {
+    for (const partition of await records.describe(this.#retryTopic, {
+      rangesMax: LIST_JOBS_OPTIONS.limit.max,
+    })) {
       for await (const [record, state] of records.read(partition)) {
         const job = this.#fromRecord(record, state)
         if (job.id === id && (job.failure?.deliveryCount ?? 0) >= (latest?.failure?.deliveryCount ?? 0))

@@ -4,7 +4,16 @@
  *
  * Only a worker's scheduler is a full member of that group. Any other run may merely watch the topic, so its scheduler is a standby.
  */
-import { abortSignal, belongsToScheduler, changelogTopicOf, jobRetryTopic, type OptionTable, SCHEDULE_STORES, scheduleTopicOf, targetOfScheduleTopic } from '@millrace/base'
+import {
+  abortSignal,
+  belongsToScheduler,
+  changelogTopicOf,
+  jobRetryTopic,
+  type OptionTable,
+  SCHEDULE_STORES,
+  scheduleTopicOf,
+  targetOfScheduleTopic,
+} from '@millrace/base'
 import { checkOptions } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
 import { handlesTopic, pickClientOptions } from '@millrace/handlers'
@@ -21,7 +30,10 @@ export interface RunSchedulerOptions extends SchedulerOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-export const RUN_SCHEDULER_OPTIONS = { ...SCHEDULER_OPTIONS, signal: abortSignal() } satisfies OptionTable<RunSchedulerOptions>
+export const RUN_SCHEDULER_OPTIONS = {
+  ...SCHEDULER_OPTIONS,
+  signal: abortSignal(),
+} satisfies OptionTable<RunSchedulerOptions>
 
 interface Automatic {
   readonly scheduler: AutomaticScheduler

@@ -55,13 +55,16 @@ it('each method rejects the options of the others', () =>
     const calls = {
       'read has no option commit': () => client.read('flights', { ...START, commit: 'manual' }),
       'assign has no option from': () => client.assign([], START),
-      'an item of assign has no option untill': () => client.assign([{ ...FIRST, ...START, offset: 0, untill: 'end' }]),
+      'an item of assign has no option untill': () =>
+        client.assign([{ ...FIRST, ...START, offset: 0, untill: 'end' }]),
       'table has no option from': () => client.table(flights, START),
       'subscribe has no option until': () => client.subscribe('flights', { until: 'end' }),
       'run has no option batchSize': () => client.run('flights', handler, batches),
       'work has no option aheadMax': () => client.work('flights', handler, { aheadMax: 5 }),
-      'runBatches has no option outputBytesMax': () => client.runBatches('flights', handler, { ...batches, ...output }),
-      'transform has no option batchSize': () => client.transform('flights', handler, { ...output, ...batches }),
+      'runBatches has no option outputBytesMax': () =>
+        client.runBatches('flights', handler, { ...batches, ...output }),
+      'transform has no option batchSize': () =>
+        client.transform('flights', handler, { ...output, ...batches }),
     }
     for (const [problem, call] of Object.entries(calls)) expect(call).toThrow(problem)
   }))

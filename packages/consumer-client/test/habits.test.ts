@@ -252,7 +252,9 @@ describe('a copy of a message', () => {
   it('keeps the fields that the application names', () =>
     withOrder(async ({ producer, consumer }, message) => {
       const named = { ...message, key: null, value: 'new', headers: [] }
-      await expect(producer.send('audit', { ...named, partiton: 0 })).rejects.toThrow('did you mean partition?')
+      await expect(producer.send('audit', { ...named, partiton: 0 })).rejects.toThrow(
+        'did you mean partition?',
+      )
       await producer.send('audit', named)
       const [copy] = await Array.fromAsync(consumer().read('audit', ALL))
       expect([copy.key, copy.headers]).toEqual([null, []])

@@ -61,7 +61,9 @@ it.each([
   [{ rateLimit: { max: 1, per: 1 } }, 'rateLimit has no option per'],
   [{ breaker: { outageMaxMs: 1, failurs: 1 } }, 'breaker has no option failurs: did you mean failures?'],
   [{ onFailure: { deadLetter: 'a', retries: 1 } }, 'onFailure has no option retries'],
-])('a run rejects the unknown option in %j', (options, problem) => expect(() => run(options)).toThrow(problem))
+])('a run rejects the unknown option in %j', (options, problem) =>
+  expect(() => run(options)).toThrow(problem),
+)
 
 it('a run takes values at their limits', () => {
   const limits = { batchSize: 5, aheadMax: 5, timeoutMs: 1000, drainMs: 0 }

@@ -46,7 +46,11 @@ export interface Selector {
   readonly toItem: (record: FeedRecord) => string | null
 }
 
-export const SELECTION_OPTIONS = { key: anything(), filter: callback(), map: callback() } satisfies OptionTable<FeedSelection<never, never, never>>
+export const SELECTION_OPTIONS = {
+  key: anything(),
+  filter: callback(),
+  map: callback(),
+} satisfies OptionTable<FeedSelection<never, never, never>>
 
 /** @throws ConfigError */
 export function createSelector<Key, Value, KeyInput>(

@@ -27,7 +27,11 @@ interface ReadyMadeHandler {
 export function planRoute(
   { method, subscription, handler, options: passed }: RunArguments,
   group: ResolvedGroupOptions,
-  table: AnyOptionTable = method === 'work' ? WORK_OPTIONS : method === 'runBatches' ? RUN_BATCHES_OPTIONS : RUN_OPTIONS,
+  table: AnyOptionTable = method === 'work'
+    ? WORK_OPTIONS
+    : method === 'runBatches'
+      ? RUN_BATCHES_OPTIONS
+      : RUN_OPTIONS,
 ): PlannedRoute {
   if (['run', 'runBatches', 'work', 'transform'].includes(method) && typeof handler !== 'function')
     throw new ConfigError(

@@ -14,7 +14,9 @@ export interface HealthOptions {
   readonly stuckMs?: number | undefined
 }
 
-export const HEALTH_OPTIONS = { stuckMs: withDefault(either(int(0, Number.MAX_SAFE_INTEGER), oneOf([Infinity])), 300_000) } satisfies OptionTable<HealthOptions>
+export const HEALTH_OPTIONS = {
+  stuckMs: withDefault(either(int(0, Number.MAX_SAFE_INTEGER), oneOf([Infinity])), 300_000),
+} satisfies OptionTable<HealthOptions>
 
 /** The result of a health check, serializable as JSON. It includes the run's `status()` once the transport listens. */
 export interface Health extends Partial<RunStatus> {

@@ -23,7 +23,11 @@ export interface MillraceModuleAsyncOptions
     Pick<DynamicModule, 'imports'>,
     Pick<FactoryProvider<MillraceModuleOptions>, 'inject' | 'useFactory'> {}
 
-export const ASYNC_OPTIONS = { imports: anything(), inject: anything(), useFactory: required(callback()) } satisfies OptionTable<MillraceModuleAsyncOptions>
+export const ASYNC_OPTIONS = {
+  imports: anything(),
+  inject: anything(),
+  useFactory: required(callback()),
+} satisfies OptionTable<MillraceModuleAsyncOptions>
 
 const OPTIONS = Symbol('MillraceModuleOptions')
 

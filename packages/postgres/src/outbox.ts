@@ -1,6 +1,25 @@
 /** The application's side of an outbox: serializes a message, and inserts it in the application's own SQL transaction. */
-import { anything, custom, int, type OptionTable, randomUuid, required, SCHEDULE_PARTITIONS, scheduleTopicOf } from '@millrace/base'
-import { BaseCluster, checkClientOptions, CLIENT_OPTIONS, ConfigError, MessagingTracer, MillraceError, resolveOptions, TimeoutError, withinScope } from '@millrace/client'
+import {
+  anything,
+  custom,
+  int,
+  type OptionTable,
+  randomUuid,
+  required,
+  SCHEDULE_PARTITIONS,
+  scheduleTopicOf,
+} from '@millrace/base'
+import {
+  BaseCluster,
+  checkClientOptions,
+  CLIENT_OPTIONS,
+  ConfigError,
+  MessagingTracer,
+  MillraceError,
+  resolveOptions,
+  TimeoutError,
+  withinScope,
+} from '@millrace/client'
 import type { CallOptions, ClientOptions, RawInput, Topic, TopicName, TracingOptions } from '@millrace/client'
 import { requireTopicName } from '@millrace/handlers'
 import { hashPartition, Producer } from '@millrace/producer-client'
@@ -44,7 +63,10 @@ export interface OutboxOptions extends TracingOptions {
 
 export const OUTBOX_OPTIONS = {
   name: required(
-    custom("up to 40 letters, digits, _ and -: new Outbox({ name: 'shop' })", (name) => typeof name === 'string' && /^[\w-]{1,40}$/.test(name)),
+    custom(
+      "up to 40 letters, digits, _ and -: new Outbox({ name: 'shop' })",
+      (name) => typeof name === 'string' && /^[\w-]{1,40}$/.test(name),
+    ),
   ),
   schema: anything(),
   messageBytesMax: int(1, MESSAGE_BYTES_LIMIT, 1024 * 1024),

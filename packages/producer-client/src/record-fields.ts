@@ -44,5 +44,9 @@ function checkOtherField(topic: string, record: Record<string, unknown>, name: s
   // A plain record that was read from a topic says where it was stored.
   if ((name === 'topic' || name === 'offset') && 'topic' in record && 'offset' in record) return
   const problem = findOptionProblem('a record', RECORD_FIELDS, { [name]: true })
-  throw new ConfigError(record['value'] === undefined ? `${problem}. The data goes into value: send(topic, { value: data })` : problem!)
+  throw new ConfigError(
+    record['value'] === undefined
+      ? `${problem}. The data goes into value: send(topic, { value: data })`
+      : problem!,
+  )
 }

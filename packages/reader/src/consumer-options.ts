@@ -1,5 +1,21 @@
 /** How a consumer fetches, and where a reader starts and stops. */
-import { abortSignal, anything, applyDefaults, either, flag, int, INT_MAX, listOf, nested, oneOf, type OptionTable, type OptionValues, required, text, withDefault } from '@millrace/base'
+import {
+  abortSignal,
+  anything,
+  applyDefaults,
+  either,
+  flag,
+  int,
+  INT_MAX,
+  listOf,
+  nested,
+  oneOf,
+  type OptionTable,
+  type OptionValues,
+  required,
+  text,
+  withDefault,
+} from '@millrace/base'
 import { checkClientOptions, CLIENT_OPTIONS } from '@millrace/client'
 import type { ClientOptions, IsolationLevel, TracingOptions } from '@millrace/client'
 import { GROUP_OPTIONS, nonEmptyText, SUBSCRIBE_OPTIONS } from './group/group-options.ts'

@@ -163,7 +163,10 @@ export class Reader<
 
   /** @internal @unpublished */
   on(): never {
-    return rejectListener('a reader', 'iterate over it, as in for await (const message of reader), and the loop throws its errors')
+    return rejectListener(
+      'a reader',
+      'iterate over it, as in for await (const message of reader), and the loop throws its errors',
+    )
   }
 
   /**

@@ -1,8 +1,24 @@
 /** What applications pass to, and get from, the steps of a `stream`. */
-import { anything, callback, int, listOf, oneOf, type OptionTable, required, text, withDefault } from '@millrace/base'
+import {
+  anything,
+  callback,
+  int,
+  listOf,
+  oneOf,
+  type OptionTable,
+  required,
+  text,
+  withDefault,
+} from '@millrace/base'
 import type { Serde } from '@millrace/client'
 import type { Attempt, Output, Store } from '@millrace/handlers'
-import { AGGREGATION_OPTIONS, PAIRING_OPTIONS, STATE_OPTIONS, SUM_OPTIONS, WINDOWED_OPTIONS } from './state-options.ts'
+import {
+  AGGREGATION_OPTIONS,
+  PAIRING_OPTIONS,
+  STATE_OPTIONS,
+  SUM_OPTIONS,
+  WINDOWED_OPTIONS,
+} from './state-options.ts'
 import type { Aggregation, JoinOptions, StateAttempt, Timer, WindowedOptions } from './state-options.ts'
 import { duration, GRACE_OPTION } from './steps/option-checks.ts'
 
@@ -99,7 +115,9 @@ export interface StreamAggregateOptions<Item, Sum> extends Aggregation<Item, Sum
   readonly order?: RecordOrder | undefined
 }
 
-export const STREAM_AGGREGATE_OPTIONS = { ...AGGREGATION_OPTIONS, order: ORDER_OPTION } satisfies OptionTable<StreamAggregateOptions<never, never>>
+export const STREAM_AGGREGATE_OPTIONS = { ...AGGREGATION_OPTIONS, order: ORDER_OPTION } satisfies OptionTable<
+  StreamAggregateOptions<never, never>
+>
 
 /** Options of a stream's `aggregate` without a window. */
 export interface TotalOptions<Item, Sum> extends Pick<
@@ -112,7 +130,12 @@ export interface TotalOptions<Item, Sum> extends Pick<
   readonly graceMs?: number | undefined
 }
 
-export const TOTAL_OPTIONS = { ...SUM_OPTIONS, window: anything(), order: ORDER_OPTION, graceMs: GRACE_OPTION } satisfies OptionTable<TotalOptions<never, never>>
+export const TOTAL_OPTIONS = {
+  ...SUM_OPTIONS,
+  window: anything(),
+  order: ORDER_OPTION,
+  graceMs: GRACE_OPTION,
+} satisfies OptionTable<TotalOptions<never, never>>
 
 /** Options of a stream's `join`. */
 export interface StreamJoinOptions<Left, Right, Result, Kind> extends Pick<
@@ -123,7 +146,9 @@ export interface StreamJoinOptions<Left, Right, Result, Kind> extends Pick<
   readonly combine: (left: Left, right: Kind extends 'left' ? Right | null : Right) => Result
 }
 
-export const STREAM_JOIN_OPTIONS = { ...PAIRING_OPTIONS } satisfies OptionTable<StreamJoinOptions<never, never, never, 'inner' | 'left'>>
+export const STREAM_JOIN_OPTIONS = { ...PAIRING_OPTIONS } satisfies OptionTable<
+  StreamJoinOptions<never, never, never, 'inner' | 'left'>
+>
 
 /** Options of a stream's `joinTable`. `time` gives the time from which a row is valid. */
 export interface TableJoinOptions<Value, RowMessage, Row, Result, Kind> extends SourceOptions<RowMessage> {

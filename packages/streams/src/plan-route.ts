@@ -33,7 +33,12 @@ type AnyOptions = TransformOptions<unknown, unknown> &
   AggregateOptions<unknown, unknown, unknown> &
   AnyJoinOptions
 
-const OPTIONS_BY_METHOD = { transform: TRANSFORM_OPTIONS, aggregate: AGGREGATE_OPTIONS, join: JOIN_OPTIONS, pipeline: PIPELINE_OPTIONS }
+const OPTIONS_BY_METHOD = {
+  transform: TRANSFORM_OPTIONS,
+  aggregate: AGGREGATE_OPTIONS,
+  join: JOIN_OPTIONS,
+  pipeline: PIPELINE_OPTIONS,
+}
 
 /** The default `concurrency` of a pipeline with a concurrent `map`, whose partitions would otherwise take turns. */
 const CONCURRENT_MAP_PARTITIONS = 64

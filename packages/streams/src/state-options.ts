@@ -1,5 +1,16 @@
 /** What applications pass to, and get from, `Consumer.transform`, `Consumer.aggregate` and `Consumer.join`. */
-import { anything, callback, flag, listOf, nested, oneOf, type OptionTable, required, text, withDefault } from '@millrace/base'
+import {
+  anything,
+  callback,
+  flag,
+  listOf,
+  nested,
+  oneOf,
+  type OptionTable,
+  required,
+  text,
+  withDefault,
+} from '@millrace/base'
 import type { Serde, Topic } from '@millrace/client'
 import { OUTPUT_OPTIONS, RUN_OPTIONS, TOPIC_OPTION } from '@millrace/handlers'
 import type { Attempt, Output, OutputOptions, RunOptions, Store, WindowResult } from '@millrace/handlers'
@@ -194,7 +205,9 @@ export const SUM_OPTIONS = {
 
 export const AGGREGATION_OPTIONS = {
   ...SUM_OPTIONS,
-  window: required(nested(WINDOW_OPTIONS, '{ sizeMs }, { sizeMs, advanceMs }, { gapMs } or { calendar, timeZone }')),
+  window: required(
+    nested(WINDOW_OPTIONS, '{ sizeMs }, { sizeMs, advanceMs }, { gapMs } or { calendar, timeZone }'),
+  ),
   merge: callback('a function, such as (earlier, later) => earlier + later'),
   emit: oneOf(['final', 'updates']),
 } satisfies OptionTable<Aggregation<never, never>>

@@ -4,7 +4,17 @@ import type { SkipOverloadIf, Topic } from '@millrace/client'
 import type { WindowResult } from '@millrace/handlers'
 import { parseSubscription } from '@millrace/reader'
 import type { ConsumedTopic, Message } from '@millrace/reader'
-import { DEDUPLICATE_OPTIONS, KEY_BY_OPTIONS, MAP_OPTIONS, PROCESS_OPTIONS, SOURCE_OPTIONS, STREAM_AGGREGATE_OPTIONS, STREAM_JOIN_OPTIONS, TABLE_JOIN_OPTIONS, TOTAL_OPTIONS } from './pipeline-options.ts'
+import {
+  DEDUPLICATE_OPTIONS,
+  KEY_BY_OPTIONS,
+  MAP_OPTIONS,
+  PROCESS_OPTIONS,
+  SOURCE_OPTIONS,
+  STREAM_AGGREGATE_OPTIONS,
+  STREAM_JOIN_OPTIONS,
+  TABLE_JOIN_OPTIONS,
+  TOTAL_OPTIONS,
+} from './pipeline-options.ts'
 import type {
   DeduplicateOptions,
   KeyByOptions,
@@ -315,9 +325,7 @@ function ordered(
   order: string | undefined,
   graceMs: number | undefined,
 ): Branch {
-  return order === 'arrival'
-    ? branch
-    : planner.add(new SortStep(name, graceMs), branch)
+  return order === 'arrival' ? branch : planner.add(new SortStep(name, graceMs), branch)
 }
 
 function requireOneTopic(

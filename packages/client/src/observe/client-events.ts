@@ -96,5 +96,7 @@ export function onClientEvent<Name extends ClientEventName = ClientEventName>(
 
 /** The body of `on`, which the types don't declare. A program that listens for 'error' learns where errors go instead. */
 export function rejectListener(what: string, errors: string): never {
-  throw new ConfigError(`${what} is not an event emitter: ${errors}. For events, use onClientEvent(name, listener)`)
+  throw new ConfigError(
+    `${what} is not an event emitter: ${errors}. For events, use onClientEvent(name, listener)`,
+  )
 }

@@ -1,6 +1,14 @@
 /** Writes copies of records to retry and dead-letter topics, with the bytes of their keys, values and headers. */
 import { messageOf } from '@millrace/base'
-import { abortable, Admin, BrokerError, CLIENT_OPTIONS, ClosedError, MillraceError, type MillraceErrorCode } from '@millrace/client'
+import {
+  abortable,
+  Admin,
+  BrokerError,
+  CLIENT_OPTIONS,
+  ClosedError,
+  MillraceError,
+  type MillraceErrorCode,
+} from '@millrace/client'
 import type { CallOptions, ClientOptions, Cluster, TopicMetadata } from '@millrace/client'
 import { Producer } from '@millrace/producer-client'
 import type { Compression, ScheduleOptions } from '@millrace/producer-client'

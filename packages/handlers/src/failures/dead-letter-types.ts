@@ -1,5 +1,15 @@
 /** The option and result types of `consumer.deadLetters` and `consumer.redrive`. */
-import { callback, custom, flag, isObject, listOf, oneOf, type Option, type OptionTable, text } from '@millrace/base'
+import {
+  callback,
+  custom,
+  flag,
+  isObject,
+  listOf,
+  oneOf,
+  type Option,
+  type OptionTable,
+  text,
+} from '@millrace/base'
 import { CALL_OPTIONS } from '@millrace/client'
 import type { CallOptions, TopicRef } from '@millrace/client'
 import type { Message, MessageHeader } from '@millrace/reader'
@@ -32,7 +42,9 @@ export interface LetterPlace {
 /** A dead letter is its own place, so further fields are no mistake. */
 export const PLACE_OPTION: Option<LetterPlace> = custom(
   '{ partition, offset }, with whole numbers from 0',
-  (place) => isObject(place) && [place['partition'], place['offset']].every((each) => Number.isSafeInteger(each) && Number(each) >= 0),
+  (place) =>
+    isObject(place) &&
+    [place['partition'], place['offset']].every((each) => Number.isSafeInteger(each) && Number(each) >= 0),
 )
 
 /** Selects the group and topic for `consumer.deadLetters`. */
@@ -43,7 +55,10 @@ export interface DeadLettersOptions {
   readonly topic?: TopicRef | undefined
 }
 
-export const DEAD_LETTERS_OPTIONS = { group: text(), topic: TOPIC_OPTION } satisfies OptionTable<DeadLettersOptions>
+export const DEAD_LETTERS_OPTIONS = {
+  group: text(),
+  topic: TOPIC_OPTION,
+} satisfies OptionTable<DeadLettersOptions>
 
 /**
  * Selects dead letters; by default, all that were neither redriven nor discarded. `timeoutMs` limits the whole call, and has
@@ -150,7 +165,10 @@ export interface EnableDeadLettersOptions extends CallOptions {
   readonly copyRecords?: boolean | undefined
 }
 
-export const ENABLE_OPTIONS = { ...CALL_OPTIONS, copyRecords: flag(true) } satisfies OptionTable<EnableDeadLettersOptions>
+export const ENABLE_OPTIONS = {
+  ...CALL_OPTIONS,
+  copyRecords: flag(true),
+} satisfies OptionTable<EnableDeadLettersOptions>
 
 /** What a redrive has done. */
 export interface RedriveResult {

@@ -1,9 +1,23 @@
 /** A group's dead letters in one topic: the calls that applications, the command line and the dashboard make. */
 import { type AnyOptionTable, getOrInsert, groupTopicName } from '@millrace/base'
-import { abortable, CALL_OPTIONS, checkOptions, ConfigError, resolveOptions, topicNameOf } from '@millrace/client'
+import {
+  abortable,
+  CALL_OPTIONS,
+  checkOptions,
+  ConfigError,
+  resolveOptions,
+  topicNameOf,
+} from '@millrace/client'
 import type { CallOptions } from '@millrace/client'
 import { enableBrokerDeadLetters, findConfiguredTopic, findDefaultTopic } from './broker-dead-letters.ts'
-import { DEAD_LETTERS_OPTIONS, DISCARD_OPTIONS, ENABLE_OPTIONS, LIST_LETTERS_OPTIONS, PLACE_OPTION, REDRIVE_OPTIONS } from './dead-letter-types.ts'
+import {
+  DEAD_LETTERS_OPTIONS,
+  DISCARD_OPTIONS,
+  ENABLE_OPTIONS,
+  LIST_LETTERS_OPTIONS,
+  PLACE_OPTION,
+  REDRIVE_OPTIONS,
+} from './dead-letter-types.ts'
 import type {
   DeadLetter,
   DeadLettersOptions,
@@ -27,8 +41,6 @@ import { planRedrive } from './redrive-plan.ts'
 import { redrive } from './redrive.ts'
 import { validateRedriveTarget } from './state-guard.ts'
 import { requireTopicName } from './topic-names.ts'
-
-
 
 /** The latest unfinished redrive or discard, by consumer and group. The next call awaits it, to see its recorded progress. */
 const pendingOperations = new WeakMap<DeadLetterHost, Map<string, Promise<unknown>>>()
@@ -236,7 +248,8 @@ function validateOptions(what: string, options: RedriveOptions, table: AnyOption
   if (typeof options !== 'object' || options === null)
     throw new ConfigError(`${what} takes an object of options, such as { filter } or { at }`)
   checkOptions(what, table, options)
-  for (const name of options.allowSources ?? []) requireTopicName('the source', name, 'Name each topic in full')
+  for (const name of options.allowSources ?? [])
+    requireTopicName('the source', name, 'Name each topic in full')
   if (options.edit !== undefined && options.to === 'source')
     throw new ConfigError(
       "an edited dead letter goes only to its group: leave out to: 'source', or send a new record with a producer",

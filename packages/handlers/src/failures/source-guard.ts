@@ -92,4 +92,3 @@ export class SourceGuard {
     return { letters, topics, first: { partition, offset }, text }
   }
 }
-

@@ -1,6 +1,22 @@
 /** What applications pass to `Consumer.run`, `runBatches` and `work`. */
 import { isAsyncFunction } from 'node:util/types'
-import { abortSignal, callback, custom, either, flag, int, INT_MAX, isObject, listOf, nested, oneOf, type Option, type OptionTable, required, withDefault } from '@millrace/base'
+import {
+  abortSignal,
+  callback,
+  custom,
+  either,
+  flag,
+  int,
+  INT_MAX,
+  isObject,
+  listOf,
+  nested,
+  oneOf,
+  type Option,
+  type OptionTable,
+  required,
+  withDefault,
+} from '@millrace/base'
 import type { TopicRef } from '@millrace/client'
 import { MEMBER_OPTIONS } from '@millrace/reader'
 import type { Message, SubscribeOptions } from '@millrace/reader'
@@ -168,7 +184,10 @@ const HANDLER_OPTIONS = {
   timeoutMs: int(1, INT_MAX),
   retry: nested(RETRY_OPTIONS, 'an object such as { attempts: 5 }'),
   rateLimit: nested(RATE_LIMIT_OPTIONS, 'an object such as { max: 100, perMs: 1000 }'),
-  breaker: either(oneOf([false]), nested(BREAKER_OPTIONS, "an object such as { check: () => pool.query('select 1') }")),
+  breaker: either(
+    oneOf([false]),
+    nested(BREAKER_OPTIONS, "an object such as { check: () => pool.query('select 1') }"),
+  ),
   drainMs: int(0, INT_MAX),
 } satisfies OptionTable<HandlerOptions>
 

@@ -69,7 +69,9 @@ export function checkRunOptions(method: string, table: AnyOptionTable, options: 
       "work can't stop at a failed job, because other workers would get it: set onFailure to 'dead-letter' or 'skip', or use run",
     )
   if (transactionalId !== undefined && 'transactionTimeoutMs' in table)
-    throw new ConfigError(`${method} makes its own transactional id, which begins with the group's name: leave out transactionalId`)
+    throw new ConfigError(
+      `${method} makes its own transactional id, which begins with the group's name: leave out transactionalId`,
+    )
   checkOptions(method, table, options, { otherNames: OTHER_NAMES })
 }
 
@@ -109,11 +111,7 @@ export function resolveWorkSettings(options: AnyRunOptions, group: ResolvedGroup
     maxPollIntervalMs === DEFAULT_POLL_INTERVAL_MS ? undefined : Math.ceil(maxPollIntervalMs * 0.9)
   const { timeoutMs = limitMs, drainMs = resolveTimeouts({}, group).drainMs } = options
   const own = { order: 'none' as const, onFailure, timeoutMs, drainMs }
-  const settings = resolveRunSettings(
-    { ...options, ...own },
-    { ...group, maxPollIntervalMs: INT_MAX },
-    false,
-  )
+  const settings = resolveRunSettings({ ...options, ...own }, { ...group, maxPollIntervalMs: INT_MAX }, false)
   return {
     ...withJobRetry(settings, {}),
     copyTopics: [...settings.copyTopics.filter((topic) => topic.name !== name), { name, delayMs: 0 }],

@@ -230,7 +230,10 @@ export class Run implements AsyncDisposable {
 
   /** @internal @unpublished */
   on(): never {
-    return rejectListener('a run', 'run.done rejects if the run fails, and run.ready resolves when it has started')
+    return rejectListener(
+      'a run',
+      'run.done rejects if the run fails, and run.ready resolves when it has started',
+    )
   }
 
   /** @internal Whether the caller is inside a rebalance callback. Awaiting the close there would deadlock. */

@@ -66,7 +66,11 @@ export interface WindowQueryOptions extends QueryOptions {
   readonly step?: string | undefined
 }
 
-export const WINDOW_QUERY_OPTIONS = { ...QUERY_OPTIONS, time: anything(), step: text() } satisfies OptionTable<WindowQueryOptions>
+export const WINDOW_QUERY_OPTIONS = {
+  ...QUERY_OPTIONS,
+  time: anything(),
+  step: text(),
+} satisfies OptionTable<WindowQueryOptions>
 
 /** The input partition of this member that has the lowest watermark, and what that watermark waits for. */
 export interface WatermarkStatus extends TopicPartition {

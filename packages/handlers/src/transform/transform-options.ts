@@ -1,5 +1,15 @@
 /** Resolves the options for a transform's output and transactions. */
-import { applyDefaults, callback, either, flag, int, INT_MAX, oneOf, type OptionTable, type OptionValues } from '@millrace/base'
+import {
+  applyDefaults,
+  callback,
+  either,
+  flag,
+  int,
+  INT_MAX,
+  oneOf,
+  type OptionTable,
+  type OptionValues,
+} from '@millrace/base'
 import { COMPRESSIONS } from '@millrace/producer-client'
 import type { OutputOptions } from './output.ts'
 

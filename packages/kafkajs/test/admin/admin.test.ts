@@ -61,7 +61,9 @@ test('a −2 that kafkajs has committed resolves to the start', async () => {
     await using producer = new Producer({ bootstrap: sim.bootstrap })
     await sim.createTopic('a', { partitions: 1 })
     await producer.send('a', { value: 'one' })
-    await client.alterGroupOffsets('billing', [{ topic: 'a', partition: 0, offset: -2 }], { allowNegative: true })
+    await client.alterGroupOffsets('billing', [{ topic: 'a', partition: 0, offset: -2 }], {
+      allowNegative: true,
+    })
     expect(await client.listGroupOffsets('billing')).toEqual([])
     const fetch = (resolveOffsets: boolean) =>
       adminOf(sim.bootstrap).fetchOffsets({ groupId: 'billing', topics: ['a'], resolveOffsets })

@@ -1,5 +1,14 @@
 /** The options of a relay, and their defaults. */
-import { anything, applyDefaults, flag, int, INT_MAX, oneOf, type OptionTable, type OptionValues } from '@millrace/base'
+import {
+  anything,
+  applyDefaults,
+  flag,
+  int,
+  INT_MAX,
+  oneOf,
+  type OptionTable,
+  type OptionValues,
+} from '@millrace/base'
 import { checkClientOptions, CLIENT_OPTIONS } from '@millrace/client'
 import type { ClientOptions } from '@millrace/client'
 import { COMPRESSIONS } from '@millrace/producer-client'
@@ -43,7 +52,11 @@ const OWN_OPTIONS = {
   allowAutoTopicCreation: flag(true),
 }
 
-export const RELAY_OPTIONS = { ...CLIENT_OPTIONS, ...OWN_OPTIONS, pool: anything() } satisfies OptionTable<RelayOptions>
+export const RELAY_OPTIONS = {
+  ...CLIENT_OPTIONS,
+  ...OWN_OPTIONS,
+  pool: anything(),
+} satisfies OptionTable<RelayOptions>
 
 /** @throws ConfigError */
 export function resolveRelaySettings(options: Omit<RelayOptions, 'pool'>): RelaySettings {

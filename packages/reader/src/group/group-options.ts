@@ -1,5 +1,19 @@
 /** The options for consumer groups. */
-import { abortSignal, applyDefaults, callback, custom, flag, int, INT_MAX, listOf, oneOf, type Option, type OptionTable, type OptionValues, withDefault } from '@millrace/base'
+import {
+  abortSignal,
+  applyDefaults,
+  callback,
+  custom,
+  flag,
+  int,
+  INT_MAX,
+  listOf,
+  oneOf,
+  type Option,
+  type OptionTable,
+  type OptionValues,
+  withDefault,
+} from '@millrace/base'
 import { ConfigError } from '@millrace/client'
 import type { TopicPartition } from '@millrace/client'
 import { assignors } from '@millrace/member'
@@ -114,7 +128,9 @@ export const SUBSCRIBE_OPTIONS = {
 } satisfies OptionTable<SubscribeOptions>
 
 /** `GroupOptions` with the defaults filled in. */
-export type ResolvedGroupOptions = OptionValues<typeof GROUP_OPTIONS, GroupOptions> & { readonly group: string }
+export type ResolvedGroupOptions = OptionValues<typeof GROUP_OPTIONS, GroupOptions> & {
+  readonly group: string
+}
 
 /** The options of the classic protocol, and what replaces each in the consumer protocol. */
 const CLASSIC_ONLY_OPTIONS = [

@@ -34,10 +34,7 @@ export function planScheduler(
   const name = scheduleTopicOf(target)
   const subscription = parseSubscription<unknown, unknown>('runScheduler', name)
   const runOptions = { onFailure: 'dead-letter', retry: { attempts: 1, backoffMs: 0 } } as const
-  const route = planRoute(
-    { method: 'pipeline', subscription, handler: null, options: runOptions },
-    group,
-  )
+  const route = planRoute({ method: 'pipeline', subscription, handler: null, options: runOptions }, group)
   const step = new SchedulerStep(target, cluster)
   const planner = new StagePlanner(name, false)
   planner.add(step, planner.source(rawTopic(name), { time: undefined, isTable: false }))

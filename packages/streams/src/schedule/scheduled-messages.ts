@@ -1,5 +1,16 @@
 /** What `Consumer.scheduled` returns. It sees the scheduler's committed state, and the calls that no worker has read yet. */
-import { anything, flag, getOrInsert, int, type OptionTable, parseScheduleOwner, SCHEDULE_PARTITIONS, SCHEDULE_STORES, sumField, text } from '@millrace/base'
+import {
+  anything,
+  flag,
+  getOrInsert,
+  int,
+  type OptionTable,
+  parseScheduleOwner,
+  SCHEDULE_PARTITIONS,
+  SCHEDULE_STORES,
+  sumField,
+  text,
+} from '@millrace/base'
 import { CALL_OPTIONS, checkOptions, ConfigError, resolveOptions, withinScope } from '@millrace/client'
 import type { CallOptions, TopicMetadata } from '@millrace/client'
 import { pickClientOptions } from '@millrace/handlers'
@@ -85,7 +96,10 @@ export interface CancelByOwnerOptions extends CallOptions {
   readonly includeSingle?: boolean | undefined
 }
 
-export const CANCEL_BY_OWNER_OPTIONS = { ...CALL_OPTIONS, includeSingle: flag() } satisfies OptionTable<CancelByOwnerOptions>
+export const CANCEL_BY_OWNER_OPTIONS = {
+  ...CALL_OPTIONS,
+  includeSingle: flag(),
+} satisfies OptionTable<CancelByOwnerOptions>
 
 interface Filter {
   readonly isWanted: (id: string) => boolean

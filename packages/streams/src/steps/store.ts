@@ -7,7 +7,9 @@ import { durationOrInfinity } from './option-checks.ts'
 
 const NAME = /^[A-Za-z0-9][\w-]{0,63}$/
 
-export const STORE_OPTIONS = { ttlMs: withDefault(durationOrInfinity(1), Infinity) } satisfies OptionTable<Parameters<typeof store>[2] & object>
+export const STORE_OPTIONS = { ttlMs: withDefault(durationOrInfinity(1), Infinity) } satisfies OptionTable<
+  Parameters<typeof store>[2] & object
+>
 
 /**
  * Declares a store: one value for each key, which a transform reads and changes through `state`. With `json()`, values may

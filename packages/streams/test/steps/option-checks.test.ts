@@ -9,7 +9,11 @@ it('requires a function, and shows an example', () => {
 })
 
 it('accepts whole durations up to a thousand years, and defaults the grace period to a second', () => {
-  expect([GRACE_OPTION.default, ...[0, THOUSAND_YEARS_MS].map(GRACE_OPTION.accepts)]).toEqual([1000, true, true])
+  expect([GRACE_OPTION.default, ...[0, THOUSAND_YEARS_MS].map(GRACE_OPTION.accepts)]).toEqual([
+    1000,
+    true,
+    true,
+  ])
   expect([-1, 0.5, NaN, '5', null, THOUSAND_YEARS_MS + 1].filter(GRACE_OPTION.accepts)).toEqual([])
 })
 

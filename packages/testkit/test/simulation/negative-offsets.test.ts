@@ -40,7 +40,8 @@ it.each([-1, -2])('the offset %i is stored only with allowNegative', (offset) =>
     expect(await list()).toEqual([])
     await alter({ allowNegative: true })
     expect(await list()).toMatchObject([{ offset }])
-  }))
+  }),
+)
 
 it('a lookup takes a fraction of a millisecond, and refuses a time that no record can have', () =>
   simulate({ seed: 1, brokers: 1 }, async (sim) => {
