@@ -68,6 +68,8 @@ export interface ListJobsOptions extends CallOptions {
   readonly limit?: number | undefined
 }
 
+const LIMIT_MAX = 10_000
+
 export const LIST_JOBS_OPTIONS = {
   ...CALL_OPTIONS,
   state: required(
@@ -76,7 +78,7 @@ export const LIST_JOBS_OPTIONS = {
       oneOf(['waiting', 'active', 'delayed']).accepts,
     ),
   ),
-  limit: int(1, 10_000, 100),
+  limit: int(1, LIMIT_MAX, 100),
 } satisfies OptionTable<ListJobsOptions>
 
 /** The topics of a group share its dead-letter and delay topics. Up to this many records are read to tell whose they are. */
@@ -390,7 +392,7 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
   async #findDueRetry(records: UnfinishedRecords, id: string): Promise<StoredJob | null> {
     let latest: StoredJob | null = null
     for (const partition of await records.describe(this.#retryTopic, {
-      rangesMax: LIST_JOBS_OPTIONS.limit.max,
+      rangesMax: LIMIT_MAX,
     })) {
       for await (const [record, state] of records.read(partition)) {
         const job = this.#fromRecord(record, state)
