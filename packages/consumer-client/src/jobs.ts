@@ -41,7 +41,7 @@ export interface JobsOptions {
   readonly group?: string | undefined
 }
 
-export const JOBS_OPTIONS = { group: text() } satisfies OptionTable<JobsOptions>
+const JOBS_OPTIONS = { group: text() } satisfies OptionTable<JobsOptions>
 
 /** How many jobs a queue has in each state. */
 export interface JobCounts {
@@ -70,7 +70,7 @@ export interface ListJobsOptions extends CallOptions {
 
 const LIMIT_MAX = 10_000
 
-export const LIST_JOBS_OPTIONS = {
+const LIST_JOBS_OPTIONS = {
   ...CALL_OPTIONS,
   state: required(
     custom(

@@ -30,7 +30,7 @@ export interface RunSchedulerOptions extends SchedulerOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-export const RUN_SCHEDULER_OPTIONS = {
+const RUN_SCHEDULER_OPTIONS = {
   ...SCHEDULER_OPTIONS,
   signal: abortSignal(),
 } satisfies OptionTable<RunSchedulerOptions>

@@ -46,7 +46,7 @@ export interface Selector {
   readonly toItem: (record: FeedRecord) => string | null
 }
 
-export const SELECTION_OPTIONS = {
+const SELECTION_OPTIONS = {
   key: anything(),
   filter: callback(),
   map: callback(),

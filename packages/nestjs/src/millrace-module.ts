@@ -23,7 +23,7 @@ export interface MillraceModuleAsyncOptions
     Pick<DynamicModule, 'imports'>,
     Pick<FactoryProvider<MillraceModuleOptions>, 'inject' | 'useFactory'> {}
 
-export const ASYNC_OPTIONS = {
+const ASYNC_OPTIONS = {
   imports: anything(),
   inject: anything(),
   useFactory: required(callback()),

@@ -20,7 +20,7 @@ export interface OnceOptions {
   readonly schema?: string | undefined
 }
 
-export const ONCE_OPTIONS = { table: text('effects'), schema: text() } satisfies OptionTable<OnceOptions>
+const ONCE_OPTIONS = { table: text('effects'), schema: text() } satisfies OptionTable<OnceOptions>
 
 /** The methods of `pg` and PGlite that run a statement. */
 const STATEMENT_METHODS: ReadonlySet<string | symbol> = new Set(['query', 'exec', 'sql', 'rollback'])

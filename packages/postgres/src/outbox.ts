@@ -61,7 +61,7 @@ export interface OutboxOptions extends TracingOptions {
   readonly cluster?: ClientOptions | undefined
 }
 
-export const OUTBOX_OPTIONS = {
+const OUTBOX_OPTIONS = {
   name: required(
     custom(
       "up to 40 letters, digits, _ and -: new Outbox({ name: 'shop' })",

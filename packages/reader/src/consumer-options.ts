@@ -96,7 +96,7 @@ const FETCH_OPTIONS = {
   decompressedBytesMax: int(1, INT_MAX, 128 * 1024 * 1024),
 }
 
-export const CONSUMER_OPTIONS = {
+const CONSUMER_OPTIONS = {
   ...CLIENT_OPTIONS,
   ...GROUP_OPTIONS,
   ...FETCH_OPTIONS,

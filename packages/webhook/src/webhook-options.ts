@@ -31,7 +31,7 @@ export interface WebhookOptions<Item = WebhookMessage> {
   readonly body?: ((message: Item) => unknown) | undefined
 }
 
-export const WEBHOOK_OPTIONS = {
+const WEBHOOK_OPTIONS = {
   url: anything(),
   secret: anything(),
   headers: anything(),

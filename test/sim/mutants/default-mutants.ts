@@ -52,8 +52,8 @@ export const defaultMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'packages/reader/src/consumer-options.ts',
-        find: 'offsetReset: null,',
-        replace: "offsetReset: 'earliest',",
+        find: "'error']), null)",
+        replace: "'error']), 'earliest')",
       },
     ],
   },

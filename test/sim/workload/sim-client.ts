@@ -86,8 +86,9 @@ export class SimClient {
   /** All records of these partitions, by `topic-partition@offset`. */
   async readAll(partitions: readonly Omit<Stored, 'offset' | 'value'>[]): Promise<Map<string, string>> {
     const read = new Map<string, string>()
-    const assignments = partitions.map((partition) => ({
-      ...partition,
+    const assignments = partitions.map(({ topic, partition }) => ({
+      topic,
+      partition,
       from: 'earliest' as const,
       until: 'end' as const,
     }))

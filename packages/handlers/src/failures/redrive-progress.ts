@@ -120,7 +120,7 @@ function parseProgress(call: DeadLetterOperation, record: StoredRecord): Progres
   return entry as ProgressRecord
 }
 
-export function isNonNegativeInteger(value: unknown): boolean {
+function isNonNegativeInteger(value: unknown): boolean {
   return Number.isSafeInteger(value) && (value as number) >= 0
 }
 

@@ -132,7 +132,7 @@ export interface RateLimitOptions {
   readonly perMs: number
 }
 
-export const RATE_LIMIT_OPTIONS = {
+const RATE_LIMIT_OPTIONS = {
   max: required(int(1, INT_MAX)),
   perMs: required(int(1, 24 * 24 * HOUR_MS)),
 } satisfies OptionTable<RateLimitOptions>

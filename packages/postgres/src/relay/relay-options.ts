@@ -52,7 +52,7 @@ const OWN_OPTIONS = {
   allowAutoTopicCreation: flag(true),
 }
 
-export const RELAY_OPTIONS = {
+const RELAY_OPTIONS = {
   ...CLIENT_OPTIONS,
   ...OWN_OPTIONS,
   pool: anything(),

@@ -24,7 +24,7 @@ export interface PipeOptions<Item> {
   readonly end?: boolean | undefined
 }
 
-export const PIPE_OPTIONS = {
+const PIPE_OPTIONS = {
   map: callback(),
   rotateMs: int(1, INT_MAX, 60_000),
   end: flag(),

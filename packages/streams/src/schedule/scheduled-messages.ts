@@ -81,7 +81,7 @@ export interface ListScheduledOptions extends CallOptions {
   readonly recurring?: boolean | undefined
 }
 
-export const LIST_SCHEDULED_OPTIONS = {
+const LIST_SCHEDULED_OPTIONS = {
   ...CALL_OPTIONS,
   limit: int(1, 10_000, 100),
   id: anything(),
@@ -96,7 +96,7 @@ export interface CancelByOwnerOptions extends CallOptions {
   readonly includeSingle?: boolean | undefined
 }
 
-export const CANCEL_BY_OWNER_OPTIONS = {
+const CANCEL_BY_OWNER_OPTIONS = {
   ...CALL_OPTIONS,
   includeSingle: flag(),
 } satisfies OptionTable<CancelByOwnerOptions>

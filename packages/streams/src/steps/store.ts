@@ -7,7 +7,7 @@ import { durationOrInfinity } from './option-checks.ts'
 
 const NAME = /^[A-Za-z0-9][\w-]{0,63}$/
 
-export const STORE_OPTIONS = { ttlMs: withDefault(durationOrInfinity(1), Infinity) } satisfies OptionTable<
+const STORE_OPTIONS = { ttlMs: withDefault(durationOrInfinity(1), Infinity) } satisfies OptionTable<
   Parameters<typeof store>[2] & object
 >
 
