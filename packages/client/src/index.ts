@@ -77,11 +77,14 @@ export type { FindBrokers } from './bootstrap.ts'
 export { createConnectionSharing, identifyUser } from './cluster/shared-connections.ts'
 export {
   brokerTimeoutMs,
+  checkClientOptions,
   CLIENT_OPTION_NAMES,
+  CLIENT_OPTIONS,
   rejectUnknownOptions,
   requireBetween,
   withDefaults,
 } from './client-options.ts'
+export { checkOptions, resolveOptions } from './check-options.ts'
 export type { ClientOptions, ResolvedClientOptions } from './client-options.ts'
 export type { TlsMaterial, TlsOptions } from '@millrace/credentials'
 export { partitionName } from './cluster/topic-partition.ts'
@@ -121,14 +124,13 @@ export {
 export type { MillraceErrorCode } from './error-codes.ts'
 export { LoopTurn } from './loop-turn.ts'
 export type { ClientEvent, ClientEventName, ClientIdentity } from './observe/client-event.ts'
-export { onClientEvent } from './observe/client-events.ts'
+export { onClientEvent, rejectListener } from './observe/client-events.ts'
 export { describeError } from './observe/describe-error.ts'
 export { toLoggedError } from './observe/logger.ts'
 export type { Logger } from './observe/logger.ts'
 export { MessagingTracer } from './observe/messaging-tracer.ts'
 export type { MessagingSpan } from './observe/messaging-tracer.ts'
 export type { OpenTelemetryApi, TracingOptions } from './observe/tracing-options.ts'
-export { addForeignMethods } from './observe/foreign-methods.ts'
 export { warnOfUnknownOptions } from '@millrace/base'
 export { processWarnings } from './observe/warnings.ts'
 export type { Warnings } from './observe/warnings.ts'

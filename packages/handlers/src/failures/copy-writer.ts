@@ -4,7 +4,7 @@ import {
   abortable,
   Admin,
   BrokerError,
-  CLIENT_OPTION_NAMES,
+  CLIENT_OPTIONS,
   ClosedError,
   MillraceError,
   type MillraceErrorCode,
@@ -133,7 +133,7 @@ export function nextCompression(tried: Compression): Compression | null {
 
 /** Picks the consumer options that also apply to its internal clients, which share all their connections. */
 export function pickClientOptions(options: ClientOptions): ClientOptions {
-  const shared = CLIENT_OPTION_NAMES.map((name) => [name, options[name as keyof ClientOptions]])
+  const shared = Object.keys(CLIENT_OPTIONS).map((name) => [name, options[name as keyof ClientOptions]])
   const sharing = options.sharing && { ...options.sharing, includesProduce: true }
   return { ...(Object.fromEntries(shared) as ClientOptions), sharing }
 }
