@@ -324,7 +324,7 @@ function administration(): void {
     expect((await admin.listGroupOffsets(group))[0]).toEqual({
       ...place,
       offset: 10,
-      metadata: expect.stringMatching(/^topic:.{8}:.{22};partitions:\d+$/),
+      metadata: expect.stringMatching(/^topic:.{8}:.{22}$/),
     })
     await admin.alterGroupOffsets(group, back)
     const second = new Member({ topic, group })

@@ -13,6 +13,8 @@ const ASSIGNOR_NAMES: ReadonlyMap<string, 'uniform' | 'range'> = new Map([
   ['org.apache.kafka.coordinator.group.assignor.RangeAssignor', 'range'],
 ])
 
+const OFFSETS_RETENTION_MINUTES = 43_200
+
 export const groupCoordinatorArea = configArea(
   {
     'group.min.session.timeout.ms': intKey({
@@ -117,9 +119,9 @@ export const groupCoordinatorArea = configArea(
       text: 'Maximum size of the commit metadata that is stored with an offset.',
     }),
     'offsets.retention.minutes': intKey({
-      default: 43_200,
+      default: OFFSETS_RETENTION_MINUTES,
       min: 1,
-      text: "How long committed offsets are kept, in minutes. The time counts from when the group lost its last member, or from the commit for consumers outside a group. Kafka's default is a week.",
+      text: "How long committed offsets are kept, in minutes. The time counts from when the group lost its last member, or from the commit for consumers outside a group. Kafka's default is a week. With the default value, Millrace's consumers still continue at an expired offset.",
     }),
     'offsets.retention.check.interval.ms': longKey({
       default: 600_000,
@@ -162,6 +164,8 @@ export const groupCoordinatorArea = configArea(
     configRetentionMs: values['group.config.retention.ms'],
     offsetMetadataMaxBytes: values['offset.metadata.max.bytes'],
     offsetsRetentionMs: values['offsets.retention.minutes'] * MINUTE_MS,
+    /** An operator who changes the retention decides when groups start afresh. */
+    keepsExpiredOffsets: values['offsets.retention.minutes'] === OFFSETS_RETENTION_MINUTES,
     offsetsRetentionCheckIntervalMs: values['offsets.retention.check.interval.ms'],
     /**
      * Limit on the stored state. Past it, new groups get GROUP_MAX_SIZE_REACHED and commits of new offsets

@@ -34,6 +34,10 @@ export type GrowthKind = keyof typeof THRESHOLDS
 
 const RESERVE: Reserve = { startFill: THRESHOLDS.topics.fill, endFill: 1.5 }
 
+/** Of the shard's free budget, which the 50 partitions of `__consumer_offsets` share. */
+const FORMER_BUDGET_SHARE = 1 / 100
+const FORMER_PARTITION_SHARE = 1 / 16
+
 interface Groups {
   readonly config: GroupCoordinatorConfig
   readonly store: GroupStore
@@ -85,6 +89,16 @@ export class GroupMemory {
       (!isNew || this.admit(principal, groupId, 'newState', bytes)) &&
       this.admit(principal, groupId, kind, bytes)
     )
+  }
+
+  /** The memory that the former offsets may take. They are charged to no limit, so they get a part of what the limits leave free. */
+  formerBytesMax(): number {
+    const { store, config } = this.#live
+    const { bytes } = store.former
+    const fill = this.#budget.fill(0)
+    const ownFill = this.#budget.fill(bytes) - fill
+    const inBudget = ownFill > 0 ? (bytes * FORMER_BUDGET_SHARE * Math.max(0, 1 - fill)) / ownFill : Infinity
+    return Math.min(inBudget, config.stateBytesMax * FORMER_PARTITION_SHARE)
   }
 
   /** Call this once a request's writes are replayed. A new group can't have an owner before it has state. */

@@ -18,6 +18,8 @@ import { coordinatorRecord, type CoordinatorRecord } from '@millrace/protocol'
 import type { ConsumerGroupRecord } from './consumer/records.ts'
 import { StoredConsumerGroup } from './consumer/stored-consumer-group.ts'
 import { GroupOwners } from './group-owners.ts'
+import type { TopicView } from './message.ts'
+import { FormerOffsets } from './offsets/former-offsets.ts'
 import { PendingOffsets, type ReadonlyPendingOffsets } from './pending-offsets.ts'
 import { isShareGroupRecord, type ShareGroupRecord, StoredShareGroup } from './share/stored-share-group.ts'
 import { groupBytes, metadataBytes, offsetBytes, topicBytes } from './state-bytes.ts'
@@ -34,6 +36,7 @@ interface MutableGroup extends StoredGroup {
 export class GroupStore {
   /** Also counts the state that is not in the log, and changes without a replay. */
   readonly owners = new GroupOwners()
+  readonly former = new FormerOffsets()
   readonly #groups = new Map<string, MutableGroup>()
   /** Maps each topic to the ids of the groups that have committed offsets for it. */
   readonly #groupIdsByTopic = new Map<string, Set<string>>()
@@ -78,6 +81,14 @@ export class GroupStore {
     return this.#groups.get(groupId)?.offsets.get(topic)?.get(partition)
   }
 
+  /** See the field of `OffsetCommit`, which each commit in the topic passes on. Null if the group has never read the topic. */
+  firstPartitionCount(groupId: string, { name, id }: Pick<TopicView, 'name' | 'id'>): number | null {
+    const offsets = this.#groups.get(groupId)?.offsets.get(name) ?? this.former.ofGroup(groupId)?.get(name)
+    const any = offsets?.values().next().value
+    if (any === undefined) return null
+    return any.topicId === id ? any.firstPartitionCount : 0
+  }
+
   /** Topics for which any group has committed offsets. */
   topics(): IterableIterator<string> {
     return this.#groupIdsByTopic.keys()
@@ -101,6 +112,8 @@ export class GroupStore {
         )
       case 'GroupMetadata':
         return this.#replayMetadata(record.key.group, record.value)
+      case 'FormerOffset':
+        return this.former.replay(record.key, record.value)
       case 'GroupOwner':
         return this.owners.replay(record.key.groupId, record.value?.principal ?? null)
       default:
@@ -236,6 +249,7 @@ export class GroupStore {
 
   /** The records that a fully compacted log of this state would have, without those of owners and open transactions. */
   *records(): IterableIterator<CoordinatorRecord> {
+    yield* this.former.records()
     for (const { groupId: group, metadata, consumer, share, offsets } of this.#groups.values()) {
       if (share !== null) yield* share.records()
       if (consumer !== null) yield* consumer.records()
@@ -254,4 +268,5 @@ const LEGACY_OFFSET_DEFAULTS = {
   leaderEpoch: NO_LEADER_EPOCH,
   expireTimestamp: NO_TIMESTAMP,
   topicId: ZERO_UUID,
+  firstPartitionCount: 0,
 }

@@ -18,6 +18,8 @@ export interface GroupMetadataValue extends Omit<DecodedMetadata, 'members'> {
 
 export type CommittedOffset = NonNullable<CoordinatorRecordOf<'OffsetCommit'>['value']>
 
+export type FormerOffset = NonNullable<CoordinatorRecordOf<'FormerOffset'>['value']>
+
 export type OffsetKey = CoordinatorRecordOf<'OffsetCommit'>['key']
 
 export interface StoredGroup {

@@ -10,7 +10,6 @@
  */
 import { assert, NO_LEADER_EPOCH, partitionName, type TopicPartition } from '@millrace/base'
 import {
-  type CommitMetadata,
   describeStaleOffsets,
   ErrorCode,
   formatCommitMetadata,
@@ -328,7 +327,7 @@ export class Commits {
    */
   #maybeOmitTopicSummary(rejected: readonly StoredOffset[]): boolean {
     const metadata = rejected.map((each) => parseCommitMetadata(each.metadata))
-    if (metadata.every((fields) => !hasTopicSummary(fields) || hasProgress(fields))) return false
+    if (metadata.every((fields) => fields.known === undefined || hasProgress(fields))) return false
     const message = `group ${this.#outbox.config.group} can't store its list of topics in the commit metadata, so a member that starts later may skip the first records of a new topic or partition: raise the brokers' offset.metadata.max.bytes to its default of 4096`
     this.#outbox.warn('summary-too-long', message)
     this.#omitsTopicSummary = true
@@ -478,13 +477,9 @@ export class Commits {
   }
 }
 
-function hasTopicSummary({ known, partitions }: CommitMetadata): boolean {
-  return known !== undefined || partitions !== undefined
-}
-
 function withoutTopicSummary(offset: StoredOffset): StoredOffset {
   const fields = parseCommitMetadata(offset.metadata)
-  return !hasTopicSummary(fields)
+  return fields.known === undefined
     ? offset
-    : { ...offset, metadata: formatCommitMetadata({ ...fields, known: undefined, partitions: undefined }) }
+    : { ...offset, metadata: formatCommitMetadata({ ...fields, known: undefined }) }
 }

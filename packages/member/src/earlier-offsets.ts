@@ -110,8 +110,9 @@ export class EarlierOffsets {
   }
 
   #fetchOffsets(): void {
-    const groupId = this.#outbox.config.group
-    const body = { groupId, topics: null, groups: [{ groupId, topics: null }] }
+    const { group: groupId, warnsOfSkipIn } = this.#outbox.config
+    const includeUncommitted = warnsOfSkipIn === undefined
+    const body = { groupId, topics: null, groups: [{ groupId, topics: null }], includeUncommitted }
     this.#outbox.send('OffsetFetch', body, {
       onResponse: (response) => this.#onOffsets(response),
       onFailure: (problem, isRetriable) => this.#onFailure(problem, isRetriable),

@@ -99,16 +99,16 @@ export class OwnedPartition implements TopicPartition {
   /** @param storedOffset the group's committed offset, or −1 if it has none */
   onStarted(storedOffset: number, metadata: CommitMetadata): void {
     assert(this.state === 'assigned', 'a partition was started twice, or after it was gone')
-    this.#storedMetadata = {
-      ...metadata,
-      topic: undefined,
-      known: undefined,
-      since: undefined,
-      partitions: undefined,
-    }
+    this.#storedMetadata = { ...metadata, topic: undefined, known: undefined, since: undefined }
     this.state = 'announcing'
     this.storedOffset = storedOffset
     this.#requestedOffset = storedOffset
+  }
+
+  /** The offset of `onStarted` has expired, or is the start of a new partition. Other clients and tools see it only after a commit. */
+  onStartUncommitted(): void {
+    this.storedOffset = -1
+    this.mustCommitStart = true
   }
 
   onProgress(progress: ReadProgress): void {

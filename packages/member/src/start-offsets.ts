@@ -1,5 +1,5 @@
 /** Fetches the committed offsets of newly assigned partitions, and decides where each partition starts. */
-import { NO_LEADER_EPOCH, partitionName } from '@millrace/base'
+import { partitionName } from '@millrace/base'
 import type { Uuid } from '@millrace/base'
 import { ErrorCode, isForOtherTopic, parseCommitMetadata } from '@millrace/protocol'
 import type { ResponseOf } from '@millrace/protocol'
@@ -13,13 +13,13 @@ import { responseTopicName } from './response-topic-name.ts'
 import type { TopicWatch } from './topic-watch.ts'
 
 type StartPosition = Extract<MemberEffect, { kind: 'start' }>['at']
-type CommittedPartition = ResponseOf<'OffsetFetch'>['topics'][number]['partitions'][number]
+type CommittedPartition = ResponseOf<'OffsetFetch'>['topics'][number]['partitions'][number] & {
+  readonly isUncommitted?: boolean
+}
 
 const OPERATION = 'fetch the offsets'
 /** Warn if an open transaction blocks OffsetFetch for this long. A crashed `consumer.transform`'s transaction ends sooner. */
 const UNSTABLE_WARN_AFTER_MS = 30_000
-/** The commits of this many first partitions of a topic are searched for its earlier partition count. */
-const SAMPLED_PARTITIONS_MAX = 8
 
 export class StartOffsets {
   /** The time since which partitions have been waiting for an open transaction's offsets; null if none is. */
@@ -50,11 +50,12 @@ export class StartOffsets {
     const topics = toPartitionList(ready).map(({ topic, partitions }) => ({
       name: topic,
       topicId: watch.topicId(topic),
-      partitionIndexes: [...new Set([...partitions, ...this.#sampledPartitions(topic)])],
+      partitionIndexes: partitions,
     }))
-    const groupId = this.#outbox.config.group
+    const { group: groupId, warnsOfSkipIn } = this.#outbox.config
+    const includeUncommitted = warnsOfSkipIn === undefined
     // Require stable offsets, because an open transaction may be about to commit offsets of this group.
-    const body = { groupId, topics, groups: [{ groupId, topics }], requireStable: true }
+    const body = { groupId, topics, groups: [{ groupId, topics }], requireStable: true, includeUncommitted }
     this.#isFetching = true
     this.#outbox.send('OffsetFetch', body, {
       onResponse: (response) => {
@@ -85,7 +86,7 @@ export class StartOffsets {
     for (const partition of rejected === ErrorCode.NONE ? asked : []) {
       const committed = found.get(partitionName(partition))
       if (committed !== undefined && committed.errorCode !== ErrorCode.NONE) rejected = committed.errorCode
-      else if (partition.state === 'assigned') this.#startPartition(partition, found)
+      else if (partition.state === 'assigned') this.#startPartition(partition, committed)
     }
     if (rejected === ErrorCode.UNSTABLE_OFFSET_COMMIT) this.#onOffsetsUnstable()
     else this.#onOffsetsStable()
@@ -111,39 +112,13 @@ export class StartOffsets {
     if (!isRetriable) this.#onFatal(problem)
   }
 
-  #sampledPartitions(topic: string): number[] {
-    if (this.#outbox.config.warnsOfSkipIn !== undefined) return []
-    const length = Math.min(this.#topics.partitionCount(topic), SAMPLED_PARTITIONS_MAX)
-    return Array.from({ length }, (_, partition) => partition)
-  }
-
-  /** Whether the group has committed an offset of the partition's topic before the partition was added. */
-  #wasAdded(
-    { topic, topicId, partition }: OwnedPartition,
-    found: ReadonlyMap<string, CommittedPartition>,
-  ): boolean {
-    return this.#sampledPartitions(topic).some((other) => {
-      const stored = parseCommitMetadata(found.get(partitionName({ topic, partition: other }))?.metadata)
-      return (
-        partition >= (stored.partitions ?? Infinity) &&
-        !isForOtherTopic(stored, this.#topics.clusterId, topicId)
-      )
-    })
-  }
-
-  #startPartition(partition: OwnedPartition, found: ReadonlyMap<string, CommittedPartition>): void {
-    const committed = found.get(partitionName(partition))
+  #startPartition(partition: OwnedPartition, committed: CommittedPartition | undefined): void {
     const { topic, topicId } = partition
     const { group, commit } = this.#outbox.config
     const stored = parseCommitMetadata(committed?.metadata)
     let at: StartPosition
     let storedOffset = -1
-    const hasOffset = committed !== undefined && committed.committedOffset >= 0
-    if (!hasOffset && this.#wasAdded(partition, found)) {
-      // `earliest` would pass deleted records. Commit the start, because the next commits no longer show that the partition is new.
-      at = { offset: 0, leaderEpoch: NO_LEADER_EPOCH }
-      partition.mustCommitStart = true
-    } else if (!hasOffset) {
+    if (committed === undefined || committed.committedOffset < 0) {
       at = this.#topics.isNew(partition) ? 'earliest' : this.earlier.chooseStart(partition)
       partition.mustCommitStart = commit === 'processed'
     } else if (isForOtherTopic(stored, this.#topics.clusterId, topicId)) {
@@ -159,6 +134,7 @@ export class StartOffsets {
     }
     const metadata = storedOffset >= 0 ? stored : {}
     partition.onStarted(storedOffset, metadata)
+    if (committed?.isUncommitted === true && commit === 'processed') partition.onStartUncommitted()
     this.#outbox.emit({ kind: 'start', partition: toTopicPartition(partition), topicId, at, metadata })
   }
 }

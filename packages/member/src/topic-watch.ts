@@ -80,9 +80,7 @@ export class TopicWatch {
 
   /** What the commit metadata of an owned partition says about the member's topics. */
   commitFieldsOf({ topic, topicId }: { topic: string; topicId: Uuid }): CommitMetadata {
-    // The count is 0 while the topic is missing from the metadata.
-    const partitions = this.partitionCount(topic) || undefined
-    return { topic: topicTag(this.clusterId, topicId), known: this.summary?.forCommit(topic), partitions }
+    return { topic: topicTag(this.clusterId, topicId), known: this.summary?.forCommit(topic) }
   }
 
   /** Records which partitions the group leader saw being created, possibly before this member joined. */

@@ -82,6 +82,8 @@ export type FetchResult =
       readonly logStartOffset: Offset
       /** Every tombstone that compaction has removed from the leader's log was below this offset. Default 0. */
       readonly droppedTombstonesEnd?: Offset
+      /** The same without transaction markers, if that is lower. */
+      readonly deletedKeysEnd?: Offset
       /** Whether the partition is tiered, according to the leader. The follower's own metadata may be stale. */
       readonly isTiered?: boolean
       /** The follower's log ends at the leader's log start, and its last record matches the leader's last deleted one. */

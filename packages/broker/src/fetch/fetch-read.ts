@@ -235,8 +235,11 @@ export class FetchRead implements SliceRead {
     const { log, logStartOffset } = partition
     // Unlike Kafka, include the log start offset in the error response. Otherwise the client has to ask for that offset
     // separately, and might then reach a new leader whose log starts earlier.
-    if (fetchOffset < logStartOffset)
-      return { ...this.#errorResponse(request, ErrorCode.OFFSET_OUT_OF_RANGE), logStartOffset }
+    if (fetchOffset < logStartOffset) {
+      const response = { ...this.#errorResponse(request, ErrorCode.OFFSET_OUT_OF_RANGE), logStartOffset }
+      const isHarmless = log.compaction.hasDeletedNoMessages(fetchOffset, logStartOffset, this.#isCommittedOnly)
+      return isHarmless ? { ...response, hasMissedNothing: true } : response
+    }
     if (lastFetchedEpoch >= 0) {
       const end =
         partition.remote?.epochs?.endOffsetFor(lastFetchedEpoch) ?? log.endOffsetForEpoch(lastFetchedEpoch)

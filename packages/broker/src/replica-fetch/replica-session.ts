@@ -396,7 +396,7 @@ function toPartitionResponse(
   { replica, fetchId }: SessionFetch,
   reply: FetchReply,
   highWatermark = NO_OFFSET,
-  read?: Pick<PartitionResponse, 'records' | 'droppedTombstonesEnd' | 'arrivedMs'>,
+  read?: Pick<PartitionResponse, 'records' | 'droppedTombstonesEnd' | 'tombstonesStartOffset' | 'arrivedMs'>,
 ): PartitionResponse {
   return {
     partitionIndex: replica.index,
@@ -406,6 +406,7 @@ function toPartitionResponse(
     records: read?.records ?? NO_RECORDS,
     fetchId,
     droppedTombstonesEnd: read?.droppedTombstonesEnd,
+    tombstonesStartOffset: read?.tombstonesStartOffset,
     arrivedMs: isCatchUp(reply) ? read?.arrivedMs : undefined,
     takesFlushReports: true,
     isTiered: replica.isTiered,

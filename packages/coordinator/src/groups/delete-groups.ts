@@ -1,5 +1,5 @@
 /**
- * DeleteGroups v0–3: deletes groups without members, with their committed and pending offsets. If there are too many offsets for
+ * DeleteGroups v0–3: deletes groups without members, with their committed, pending and former offsets. If there are too many offsets for
  * one write, some are deleted and the client is told to retry.
  */
 import { ErrorCode, type RequestOf } from '@millrace/protocol'
@@ -19,9 +19,12 @@ export function handleDeleteGroups(
   const tombstones = new Tombstones()
   const results = groupIds.map((groupId) => {
     const errorCode = validateDeletion(live, groupId)
-    const isUnfinished =
-      errorCode === ErrorCode.NONE && !tombstones.addGroup(live.store.get(groupId)!, live.store.pending)
-    return { groupId, errorCode: isUnfinished ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS : errorCode }
+    if (errorCode !== ErrorCode.NONE) return { groupId, errorCode }
+    const stored = live.store.get(groupId)
+    const isFinished =
+      tombstones.addFormerOffsets(groupId, live.store.former) &&
+      (stored === undefined || tombstones.addGroup(stored, live.store.pending))
+    return { groupId, errorCode: isFinished ? errorCode : ErrorCode.COORDINATOR_LOAD_IN_PROGRESS }
   })
   const { records } = tombstones
   if (records.length === 0) return turn.respond(requestId, { results }, NO_COMMIT_WAIT)
@@ -43,5 +46,6 @@ export function handleDeleteGroups(
 
 function validateDeletion(live: LiveGroups, groupId: string): ErrorCode {
   if (live.getNonEmptyGroup(groupId) !== undefined) return ErrorCode.NON_EMPTY_GROUP
-  return live.store.get(groupId) === undefined ? ErrorCode.GROUP_ID_NOT_FOUND : ErrorCode.NONE
+  const known = live.store.get(groupId) ?? live.store.former.ofGroup(groupId)
+  return known === undefined ? ErrorCode.GROUP_ID_NOT_FOUND : ErrorCode.NONE
 }

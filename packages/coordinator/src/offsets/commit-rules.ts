@@ -1,6 +1,7 @@
 /** The rules that OffsetCommit and TxnOffsetCommit share. */
 import { NO_TIMESTAMP, type TimestampMs } from '@millrace/base'
 import { ErrorCode, type RequestOf } from '@millrace/protocol'
+import type { GroupContext } from '../consumer/group-change.ts'
 import type { LiveGroups } from '../live-groups.ts'
 import type { TopicView } from '../message.ts'
 import type { CommittedOffset } from '../stored-group.ts'
@@ -22,15 +23,16 @@ export function validateCommitPartition(
 export function toCommittedOffset(
   { committedOffset, committedLeaderEpoch, committedMetadata }: CommitPartition,
   topic: TopicView,
-  nowWallMs: number,
+  { live, turn, request }: Pick<GroupContext, 'live' | 'turn'> & { readonly request: { readonly groupId: string } },
 ): CommittedOffset {
   return {
     offset: committedOffset,
     leaderEpoch: committedLeaderEpoch,
     metadata: committedMetadata ?? '',
-    commitTimestamp: nowWallMs as TimestampMs,
+    commitTimestamp: turn.now.wallMs as TimestampMs,
     expireTimestamp: NO_TIMESTAMP,
     topicId: topic.id,
+    firstPartitionCount: live.store.firstPartitionCount(request.groupId, topic) ?? topic.partitions.length,
   }
 }
 

@@ -1,4 +1,7 @@
-/** Deletes the committed and pending offsets of deleted topics, so that a new topic of the same name starts without any. */
+/**
+ * Deletes the committed and pending offsets of deleted topics, so that a new topic of the same name starts without any. Each group
+ * keeps one former offset.
+ */
 import { type Uuid, ZERO_UUID } from '@millrace/base'
 import type { GroupStore } from '../group-store.ts'
 import type { TopicsView } from '../message.ts'
@@ -39,7 +42,7 @@ export class DeletedTopics {
       const [formerId, topicId] = [before.byName(topic)?.id, now.byName(topic)?.id]
       if (topicId === formerId) continue
       // An offset without a topic id belongs to the topic that had this name when the offset was committed.
-      const isDone = this.#deleteStaleOffsets(topic, tombstones, (offset) =>
+      const isDone = this.#deleteStaleOffsets(topic, turn, tombstones, (offset) =>
         formerId === undefined ? !matchesTopicId(offset, topicId) : offset.topicId !== topicId,
       )
       if (!isDone && formerId !== undefined)
@@ -57,7 +60,7 @@ export class DeletedTopics {
     const tombstones = new Tombstones()
     this.#unfinished = this.#unfinished.filter(
       ({ topic, topicId, atWallMs }) =>
-        !this.#deleteStaleOffsets(topic, tombstones, (offset) =>
+        !this.#deleteStaleOffsets(topic, turn, tombstones, (offset) =>
           offset.topicId === ZERO_UUID ? offset.commitTimestamp < atWallMs : offset.topicId === topicId,
         ),
     )
@@ -67,15 +70,20 @@ export class DeletedTopics {
   /** @returns false if the tombstones did not all fit into one write */
   #deleteStaleOffsets(
     topic: string,
+    turn: CoordinatorStep,
     tombstones: Tombstones,
     isStale: (offset: CommittedOffset) => boolean,
   ): boolean {
+    let markedGroup: string | null = null
     for (const [key, offset] of this.#offsetsOf(topic)) {
       // A tombstone deletes the partition's pending offsets too. So write no tombstone if an open transaction has a pending
       // offset for a new topic of the same name.
       const isDeleted =
         isStale(offset) && this.#store.pending.forPartition(key).every(({ value }) => isStale(value))
-      if (isDeleted && !tombstones.addOffset(key.group, topic, key.partition)) return false
+      if (!isDeleted) continue
+      if (key.group !== markedGroup) tombstones.markTopicDeleted(key.group, topic, turn.now.wallMs)
+      markedGroup = key.group
+      if (!tombstones.addOffset(key.group, topic, key.partition)) return false
     }
     return true
   }

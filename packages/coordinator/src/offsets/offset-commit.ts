@@ -132,7 +132,7 @@ function commitPartition(
   const key = { group: request.groupId, topic: topic.name, partition: partition.partitionIndex }
   const before = live.store.committedOffset(key.group, key.topic, key.partition)
   if (!memory.admitsOffset(before, partition)) return ErrorCode.INVALID_COMMIT_OFFSET_SIZE
-  const value = withRetention(toCommittedOffset(partition, topic, turn.now.wallMs), request.retentionTimeMs)
+  const value = withRetention(toCommittedOffset(partition, topic, { live, turn, request }), request.retentionTimeMs)
   // Write even an unchanged offset if a transaction has one pending, because this commit must supersede it.
   const isNeedless =
     before !== undefined &&
@@ -145,13 +145,12 @@ function commitPartition(
 
 function withRetention(value: CommittedOffset, retentionTimeMs: number): CommittedOffset {
   if (retentionTimeMs < 0) return value
-  // Drop the leader epoch and topic id: the record version with an expiry time can't store them, so the state
-  // would differ after a reload.
+  // Drop the fields that the record version with an expiry time can't store, or the state would differ after a reload.
   const expireTimestamp = Math.min(
     value.commitTimestamp + retentionTimeMs,
     Number.MAX_SAFE_INTEGER,
   ) as TimestampMs
-  return { ...value, expireTimestamp, leaderEpoch: NO_LEADER_EPOCH, topicId: ZERO_UUID }
+  return { ...value, expireTimestamp, leaderEpoch: NO_LEADER_EPOCH, topicId: ZERO_UUID, firstPartitionCount: 0 }
 }
 
 function isRedundantCommit(before: CommittedOffset, value: CommittedOffset, retentionMs: number): boolean {

@@ -22,7 +22,8 @@ export function handleOffsetDelete(
   const isEmpty = group === undefined
   const reject = (nextTurn: CoordinatorStep, errorCode: ErrorCode) =>
     nextTurn.respond(requestId, { errorCode, topics: [] })
-  if (stored?.share || (stored === undefined && isEmpty)) return reject(turn, ErrorCode.GROUP_ID_NOT_FOUND)
+  const former = live.store.former.ofGroup(groupId)
+  if (stored?.share || ((stored ?? former) === undefined && isEmpty)) return reject(turn, ErrorCode.GROUP_ID_NOT_FOUND)
   if (!isEmpty && group.protocolType !== 'consumer') return reject(turn, ErrorCode.NON_EMPTY_GROUP)
   const subscribed = isEmpty ? new Set<string>() : group.subscribedTopics()
   const validatePartition = (topic: string, partition: number): ErrorCode => {
@@ -42,10 +43,16 @@ export function handleOffsetDelete(
   let isUnfinished = false
   for (const { name, partitions } of topics) {
     for (const { partitionIndex, errorCode } of partitions) {
+      if (errorCode !== ErrorCode.NONE) continue
+      const formerOffset = former?.get(name)?.get(partitionIndex)
+      if (formerOffset !== undefined && !seen.has(formerOffset)) {
+        seen.add(formerOffset)
+        isUnfinished ||= !tombstones.setFormerOffset({ group: groupId, topic: name, partition: partitionIndex }, null)
+      }
       const offset =
         stored?.offsets.get(name)?.get(partitionIndex) ??
         live.store.pending.forPartition({ group: groupId, topic: name, partition: partitionIndex })[0]
-      if (errorCode !== ErrorCode.NONE || offset === undefined || seen.has(offset)) continue
+      if (offset === undefined || seen.has(offset)) continue
       seen.add(offset)
       isUnfinished ||= !tombstones.addOffset(groupId, name, partitionIndex)
     }

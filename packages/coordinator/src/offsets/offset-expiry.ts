@@ -7,15 +7,17 @@
  * Nothing expires during a rebalance, or within an hour of a group's last change. A commit with its own retention time (OffsetCommit v2–4) uses that
  * time. An offset stays while an open transaction commits to its partition, and so does the group.
  *
+ * What remains of a deleted offset is in `former-offsets.ts`.
+ *
  * A share group never expires. Only its state in deleted topics is removed.
  *
  * Invariant: all these times are in the log, so a new coordinator neither delays nor hastens an expiry.
  */
-import type { Uuid } from '@millrace/base'
+import { type Uuid, ZERO_UUID } from '@millrace/base'
 import { FIRST_EXPIRY_CHECK_MS } from '../coordinator-config.ts'
 import type { LiveGroups } from '../live-groups.ts'
 import type { TopicsView } from '../message.ts'
-import type { CommittedOffset, StoredGroup } from '../stored-group.ts'
+import type { CommittedOffset, FormerOffset, StoredGroup } from '../stored-group.ts'
 import type { CoordinatorStep } from '../coordinator-step.ts'
 import { matchesTopicId } from './offset-fetch.ts'
 import { Tombstones } from './tombstones.ts'
@@ -41,20 +43,26 @@ export class OffsetExpiry {
   constructor(live: LiveGroups, nowMonoMs: number) {
     this.#live = live
     this.#loadedAtMonoMs = nowMonoMs
-    const firstMs = live.store.size === 0 ? Infinity : FIRST_EXPIRY_CHECK_MS
+    const firstMs = this.#isEmpty ? Infinity : FIRST_EXPIRY_CHECK_MS
     this.#nextMonoMs = nowMonoMs + Math.min(firstMs, live.config.offsetsRetentionCheckIntervalMs)
   }
 
-  /** When to call `maybeExpireOffsets` next; null if no group is stored. */
+  /** When to call `maybeExpireOffsets` next; null if nothing is stored. */
   get nextMonoMs(): number | null {
-    return this.#live.store.size === 0 ? null : this.#nextMonoMs
+    return this.#isEmpty ? null : this.#nextMonoMs
+  }
+
+  get #isEmpty(): boolean {
+    return this.#live.store.size === 0 && this.#live.store.former.bytes === 0
   }
 
   maybeExpireOffsets(turn: CoordinatorStep, topics: TopicsView): void {
     const { monoMs } = turn.now
     if (monoMs < this.#nextMonoMs) return
     const tombstones = new Tombstones()
-    const isScanComplete = this.#scanNextGroups(turn, topics, tombstones)
+    // Former offsets go first, so that none of their tombstones follows a new former offset of the same partition.
+    const mayScan = this.#scan !== null || this.#dropFormerOffsets(turn, tombstones)
+    const isScanComplete = mayScan && this.#scanNextGroups(turn, topics, tombstones)
     if (isScanComplete) this.#scan = null
     this.#nextMonoMs =
       monoMs + (isScanComplete ? this.#live.config.offsetsRetentionCheckIntervalMs : SCAN_PAUSE_MS)
@@ -65,6 +73,16 @@ export class OffsetExpiry {
       onAppended: () => {},
       onRefused: () => (this.#unfinishedGroupId = null),
     })
+  }
+
+  /** @returns false if their tombstones did not all fit into this write */
+  #dropFormerOffsets({ now }: CoordinatorStep, tombstones: Tombstones): boolean {
+    const { store, config, memory } = this.#live
+    if (store.former.bytes === 0) return true
+    const keptSinceMs = config.keepsExpiredOffsets ? -Infinity : (now.settledMs ?? now.wallMs) - config.offsetsRetentionMs
+    return store.former
+      .listObsolete((groupId) => store.get(groupId), memory.formerBytesMax(), keptSinceMs)
+      .every((key) => tombstones.setFormerOffset(key, null))
   }
 
   /** @returns true once the scan has covered all groups */
@@ -91,7 +109,7 @@ export class OffsetExpiry {
     tombstones: Tombstones,
   ): boolean {
     const { wallMs, settledMs = wallMs, monoMs } = turn.now
-    const { offsetsRetentionMs } = this.#live.config
+    const { offsetsRetentionMs, keepsExpiredOffsets } = this.#live.config
     const idleMs = Math.min(IDLE_MS_MAX, offsetsRetentionMs)
     // A new coordinator may not know all topics yet, so at first it needs proof that a missing topic was deleted.
     const isDeleted = (missingId: Uuid): boolean =>
@@ -105,16 +123,24 @@ export class OffsetExpiry {
     let kept = 0
     for (const [topic, partitions] of group.offsets) {
       const topicId = topics.byName(topic)?.id
+      let isMarked = false
       for (const [partition, offset] of partitions) {
-        if (hasPending && pending.forPartition({ group: group.groupId, topic, partition }).length > 0)
-          continue
+        const key = { group: group.groupId, topic, partition }
+        if (hasPending && pending.forPartition(key).length > 0) continue
         const since = start(topic, offset)
         const endMs = offset.expireTimestamp >= 0 ? offset.expireTimestamp : (since ?? 0) + offsetsRetentionMs
         // Also expire the offsets of deleted topics, in case they were missed when the topic was deleted.
         const isOrphan =
           (topicId === undefined || !matchesTopicId(offset, topicId)) && isDeleted(offset.topicId)
-        if (!isOrphan && (since === null || settledMs < endMs)) kept++
-        else if (!tombstones.addOffset(group.groupId, topic, partition)) return false
+        if (!isOrphan && (since === null || settledMs < endMs)) {
+          kept++
+          continue
+        }
+        if (isOrphan && !isMarked) tombstones.markTopicDeleted(group.groupId, topic, wallMs)
+        isMarked ||= isOrphan
+        if (!isOrphan && keepsExpiredOffsets && offset.expireTimestamp < 0)
+          tombstones.setFormerOffset(key, toFormerOffset(offset, topicId))
+        if (!tombstones.addOffset(group.groupId, topic, partition)) return false
       }
     }
     const isInUse =
@@ -140,6 +166,13 @@ export class OffsetExpiry {
     if (subscribed === null) return null
     return (topic, { commitTimestamp }) => (subscribed.has(topic) ? null : commitTimestamp)
   }
+}
+
+/** An offset without a topic id belongs to the current topic, and must not apply to a later one. */
+function toFormerOffset(committed: CommittedOffset, currentId: Uuid = ZERO_UUID): FormerOffset {
+  const { offset, leaderEpoch, metadata, commitTimestamp, firstPartitionCount } = committed
+  const topicId = committed.topicId === ZERO_UUID ? currentId : committed.topicId
+  return { offset, leaderEpoch, metadata, commitTimestamp, topicId, firstPartitionCount }
 }
 
 function hasCommitAfter({ offsets }: StoredGroup, wallMs: number): boolean {

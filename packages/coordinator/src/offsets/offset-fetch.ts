@@ -9,13 +9,16 @@
  *
  * Offsets of open transactions are never returned. With `requireStable`, their partitions get UNSTABLE_OFFSET_COMMIT,
  * so that a new owner waits for the transaction of the former owner (KIP-447).
+ *
+ * With `includeUncommitted`, a partition without an offset gets its former offset, or else 0 if it was created after the group began
+ * to read the topic.
  */
-import { NO_LEADER_EPOCH, NO_OFFSET, type Uuid, ZERO_UUID } from '@millrace/base'
+import { NO_LEADER_EPOCH, NO_OFFSET, type Offset, type Uuid, ZERO_UUID } from '@millrace/base'
 import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { validateMemberEpoch } from '../consumer/offset-fencing.ts'
 import type { GroupStore } from '../group-store.ts'
 import type { LiveGroups } from '../live-groups.ts'
-import type { GroupCluster, TopicsView } from '../message.ts'
+import type { GroupCluster, TopicsView, TopicView } from '../message.ts'
 import type { CommittedOffset } from '../stored-group.ts'
 import { requestedTopic } from './requested-topic.ts'
 
@@ -28,8 +31,9 @@ interface OffsetFetchContext {
   readonly topics: TopicsView
   readonly version: number
   readonly requireStable: boolean
+  readonly includeUncommitted: boolean
   /** The offsets with commit metadata that are already in the response, so that each is returned only once. */
-  readonly answered: Set<CommittedOffset>
+  readonly answered: Set<object>
 }
 
 export function handleOffsetFetch(
@@ -44,6 +48,7 @@ export function handleOffsetFetch(
     topics,
     version,
     requireStable: request.requireStable,
+    includeUncommitted: request.includeUncommitted,
     answered: new Set(),
   }
   const offsetsOf = (groupId: string, requested: GroupTopics) =>
@@ -106,17 +111,34 @@ function fetchTopicOffsets(
     if (isUnstable(fetch, groupId, name, partitionIndex))
       return partitionErrorResponse(partitionIndex, ErrorCode.UNSTABLE_OFFSET_COMMIT)
     const committed = store.committedOffset(groupId, name, partitionIndex)
-    if (committed !== undefined && committed.metadata !== '') {
-      if (answered.has(committed)) return []
-      answered.add(committed)
+    const isCurrent = committed !== undefined && matchesTopicId(committed, view?.id)
+    const mayResume = fetch.includeUncommitted && !isCurrent && view !== undefined && restored === undefined
+    const uncommitted = mayResume ? findUncommittedOffset(store, groupId, view, partitionIndex) : undefined
+    const found = uncommitted ?? committed
+    if (found !== undefined && found.metadata !== '') {
+      if (answered.has(found)) return []
+      answered.add(found)
     }
-    if (committed && matchesTopicId(committed, view?.id)) return partitionResponse(partitionIndex, committed)
+    if (isCurrent) return partitionResponse(partitionIndex, committed)
+    if (uncommitted !== undefined) return { ...partitionResponse(partitionIndex, uncommitted), isUncommitted: true }
     return partitionResponse(
       partitionIndex,
       restored?.offsets.find(({ partition }) => partition === partitionIndex),
     )
   })
   return { name, topicId, partitions }
+}
+
+function findUncommittedOffset(
+  store: GroupStore,
+  groupId: string,
+  topic: TopicView,
+  partition: number,
+): Pick<CommittedOffset, 'offset' | 'metadata'> | undefined {
+  const former = store.former.ofGroup(groupId)?.get(topic.name)?.get(partition)
+  if (former?.topicId === topic.id) return former
+  const isNew = partition >= (store.firstPartitionCount(groupId, topic) ?? Infinity)
+  return isNew ? { offset: 0 as Offset, metadata: '' } : undefined
 }
 
 /** As in Kafka, this leaves out a partition that has only a pending offset. */
@@ -149,7 +171,17 @@ function fetchAllOffsets(fetch: OffsetFetchContext, groupId: string) {
     )
     return [{ name, topicId: topicId ?? ZERO_UUID, partitions: fetchedPartitions }]
   })
-  return [...stored, ...restored]
+  return [...stored, ...restored, ...(fetch.includeUncommitted ? fetchFormerOffsets(fetch, groupId) : [])]
+}
+
+/** Only of the topics in which the group has no committed offset. */
+function fetchFormerOffsets(fetch: OffsetFetchContext, groupId: string) {
+  const { store, topics } = fetch
+  return [...(store.former.ofGroup(groupId) ?? [])].flatMap(([name, partitions]) => {
+    const topicId = topics.byName(name)?.id
+    if (topicId === undefined || store.get(groupId)?.offsets.has(name) === true) return []
+    return fetchTopicOffsets(fetch, groupId, { name, topicId, partitionIndexes: [...partitions.keys()] })
+  })
 }
 
 function isUnstable(

@@ -34,7 +34,8 @@ export function handleRestoreCommit(commit: CommitContext): void {
     const isCommitted = live.store.committedOffset(groupId, topic.name, partition)?.topicId === topic.id
     if (isCommitted && !removesMembers) return []
     const times = { commitTimestamp: turn.now.wallMs as TimestampMs, expireTimestamp: NO_TIMESTAMP }
-    const value = { offset, metadata, leaderEpoch: NO_LEADER_EPOCH, topicId: topic.id, ...times }
+    const ofTopic = { topicId: topic.id, firstPartitionCount: topic.partitions.length }
+    const value = { offset, metadata, leaderEpoch: NO_LEADER_EPOCH, ...ofTopic, ...times }
     return [coordinatorRecord('OffsetCommit', { group: groupId, topic: topic.name, partition }, value)]
   })
   for (const record of restoredShareRecords(live, groupId, topic)) records.push(record)

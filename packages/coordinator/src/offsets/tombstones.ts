@@ -1,9 +1,10 @@
 /** Collects the records that delete offsets and groups. */
-import type { Uuid } from '@millrace/base'
+import { NO_LEADER_EPOCH, type Offset, type TimestampMs, type Uuid, ZERO_UUID } from '@millrace/base'
 import { coordinatorRecord, type CoordinatorRecord } from '@millrace/protocol'
+import type { FormerOffsets } from './former-offsets.ts'
 import type { ReadonlyPendingOffsets } from '../pending-offsets.ts'
 import type { ShareGroupRecord, StoredShareGroup } from '../share/stored-share-group.ts'
-import type { StoredGroup } from '../stored-group.ts'
+import type { FormerOffset, OffsetKey, StoredGroup } from '../stored-group.ts'
 
 /**
  * Limit on the tombstone bytes in one write. Each tombstone repeats its group id, so a group with a long id and many offsets
@@ -27,6 +28,32 @@ export class Tombstones {
     if (this.isFull) return false
     this.records.push(coordinatorRecord('OffsetCommit', { group, topic, partition }, null))
     this.#bytes += RECORD_OVERHEAD_BYTES + group.length + topic.length
+    return true
+  }
+
+  /**
+   * Writes or deletes a former offset. Write it before the committed offset's tombstone, because a crash may keep only the first
+   * records. Returns false if the size limit is reached.
+   */
+  setFormerOffset(key: OffsetKey, value: FormerOffset | null): boolean {
+    if (this.isFull) return false
+    this.records.push(coordinatorRecord('FormerOffset', key, value))
+    this.#bytes += RECORD_OVERHEAD_BYTES + key.group.length + key.topic.length + (value?.metadata.length ?? 0)
+    return true
+  }
+
+  /** Records that the group has read a deleted topic, so that it needs all records of the next topic of that name. */
+  markTopicDeleted(group: string, topic: string, wallMs: number): void {
+    const start = { offset: 0 as Offset, leaderEpoch: NO_LEADER_EPOCH, metadata: '' }
+    const value = { ...start, commitTimestamp: wallMs as TimestampMs, topicId: ZERO_UUID, firstPartitionCount: 0 }
+    this.setFormerOffset({ group, topic, partition: 0 }, value)
+  }
+
+  /** Adds tombstones for all of the group's former offsets. Returns false if they don't all fit. */
+  addFormerOffsets(group: string, former: FormerOffsets): boolean {
+    for (const [topic, partitions] of former.ofGroup(group) ?? [])
+      for (const partition of partitions.keys())
+        if (!this.setFormerOffset({ group, topic, partition }, null)) return false
     return true
   }
 

@@ -118,7 +118,7 @@ function commitPartition(
   const isPilingUp = others.length > OTHER_PENDING_MAX
   if (!memory.admitsOffset(before, partition) || (isPilingUp && !memory.admits('largeGroupOffsets')))
     return ErrorCode.INVALID_COMMIT_OFFSET_SIZE
-  const value = toCommittedOffset(partition, topic, turn.now.wallMs)
+  const value = toCommittedOffset(partition, topic, { live, turn, request })
   records.set(partitionKey(key), coordinatorRecord('OffsetCommit', key, value))
   return ErrorCode.NONE
 }

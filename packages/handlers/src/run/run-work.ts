@@ -8,7 +8,7 @@ import type { ClientOptions, Cluster, TopicPartition } from '@millrace/client'
 import { Scheduler } from '@millrace/member'
 import type { PartitionQueue } from '@millrace/member'
 import { parseCommitMetadata } from '@millrace/protocol'
-import { AssignedPartitions } from '@millrace/reader'
+import { AssignedPartitions, OffsetOutOfRangeError } from '@millrace/reader'
 import type { GroupWork, AssignedPartitionInit, MemberDriver, ProcessSpans } from '@millrace/reader'
 import type { ResolvedGroupOptions, WorkProgress } from '@millrace/reader'
 import { retryDelayMs } from '../failures/topic-names.ts'
@@ -289,6 +289,9 @@ export class RunWork implements GroupWork<PartitionFeed> {
         () => feed.queue.isClosed || (feed.queue.unfinishedCount === 0 && feed.unfinishedOffset >= offset),
       )
     }
+    // Restoring the state may reveal why the offset is out of range.
+    if (error instanceof OffsetOutOfRangeError)
+      await this.#waitUntil(() => this.#member.isClosing || this.outcomes.isReady?.(true) !== false)
     stop(this.outcomes.explainReadError?.(error) ?? error)
   }
 

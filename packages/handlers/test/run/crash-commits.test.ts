@@ -27,7 +27,7 @@ const commits = ({ cluster }, partition = 0) =>
       topics[0].partitions.filter(({ partitionIndex }) => partitionIndex === partition),
     )
     .map(({ committedOffset, committedMetadata }) =>
-      `${committedOffset} ${committedMetadata.replace(/;partitions:\d+$/, '').split(';')[1] ?? ''}`.trim(),
+      `${committedOffset} ${committedMetadata.split(';')[1] ?? ''}`.trim(),
     )
     .filter((text, index, all) => text !== all[index - 1])
 

@@ -319,7 +319,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
     const mayGoOn =
       answer?.kind !== 'records' ||
       answer.records === null ||
-      this.log.compaction.tryFollowLeader(answer.droppedTombstonesEnd ?? NO_TOMBSTONES)
+      this.log.compaction.tryFollowLeader(answer.droppedTombstonesEnd ?? NO_TOMBSTONES, answer.deletedKeysEnd)
     if (!mayGoOn) answer = { kind: 'deletions-missed', logStartOffset: answer!.logStartOffset }
     this.#step({ kind: 'fetch-answer', fetchId, answer, isLogCommitted: this.#recovery?.isUploaded === true })
   }

@@ -39,6 +39,8 @@ export type ReplicaRead =
       readonly records: Buffer | FileRange
       /** The value of `LogCompaction.droppedTombstonesEnd` when the records were read. */
       readonly droppedTombstonesEnd: Offset
+      /** `LogCompaction.deletedKeysEnd`, if it is lower. */
+      readonly tombstonesStartOffset?: Offset
       /** See `Log.arrivedMs`. */
       readonly arrivedMs: number
       release(): void

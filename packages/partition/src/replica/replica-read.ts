@@ -27,11 +27,12 @@ export function readForFollower(
     const arrivedMs = Math.ceil(log.arrivedMs(range.offset))
     const read = reads.read(leaderEpoch, range, pool)
     if (read.kind === 'ok') {
-      const { droppedTombstonesEnd } = log.compaction
+      const { droppedTombstonesEnd, deletedKeysEnd } = log.compaction
       return {
         kind: 'ok',
         records: read.records,
         droppedTombstonesEnd,
+        ...(deletedKeysEnd < droppedTombstonesEnd && { tombstonesStartOffset: deletedKeysEnd }),
         arrivedMs,
         release: () => read.release(),
       }

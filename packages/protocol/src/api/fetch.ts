@@ -251,7 +251,7 @@ export const fetch = defineApi({
             corruptEndOffset: offset({ versions: '12+', tag: 10_030, default: NO_OFFSET, ignorable: true }),
             /** For a follower that catches up: the leader had these records by this wall time. Not part of Kafka's schema. */
             arrivedMs: int64({ versions: '17+', tag: 10_040, default: -1, ignorable: true }),
-            /** For consumers: compaction has dropped tombstones only below this offset; −1 without compaction. Not part of Kafka's schema. */
+            /** Like `droppedTombstonesEnd`, but without transaction markers; −1 without compaction. Not part of Kafka's schema. */
             tombstonesStartOffset: offset({
               versions: '17+',
               tag: 10_041,
@@ -260,6 +260,11 @@ export const fetch = defineApi({
             }),
             /** For a follower whose log is empty: the producers' last batches below its fetch offset. Not part of Kafka's schema. */
             producers: earlierProducers,
+            /**
+             * With OFFSET_OUT_OF_RANGE: the consumer would have got no message between its fetch offset and `logStartOffset`. Not
+             * part of Kafka's schema.
+             */
+            hasMissedNothing: bool({ versions: '17+', tag: 10_042, default: false, ignorable: true }),
           }),
         ),
       }),

@@ -80,6 +80,11 @@ export const offsetFetch = defineApi({
     ),
     /** Don't return an offset while an open transaction has a pending commit for it. */
     requireStable: bool({ versions: '7+', default: false, ignorable: true }),
+    /**
+     * If a group that has read a topic has no offset in one of its partitions, return where the group must continue. Not part of
+     * Kafka's schema.
+     */
+    includeUncommitted: bool({ versions: '8+', tag: 10_000, default: false, ignorable: true }),
   },
   response: {
     throttleTimeMs: int32({ versions: '3+', default: 0, ignorable: true }),
@@ -119,6 +124,8 @@ export const offsetFetch = defineApi({
                 committedLeaderEpoch: leaderEpoch({ default: NO_LEADER_EPOCH }),
                 metadata: string({ nullable: '8+' }),
                 errorCode: int16(),
+                /** The offset is returned only because of `includeUncommitted`. Not part of Kafka's schema. */
+                isUncommitted: bool({ versions: '8+', tag: 10_000, default: false, ignorable: true }),
               }),
             ),
           }),

@@ -61,7 +61,6 @@ const FIELDS: { readonly [Key in FieldKey]: FieldCodec<NonNullable<CommitMetadat
   due: { name: 'due', parse: parseNumber, format: String },
   known: { name: 'known', parse: String, format: String },
   since: { name: 'since', parse: parseNumber, format: String },
-  partitions: { name: 'partitions', parse: parseNumber, format: String },
 }
 const ENTRIES = /* @__PURE__ */ Object.entries(FIELDS) as [FieldKey, FieldCodec<unknown>][]
 

@@ -71,8 +71,6 @@ export interface CommitMetadata {
   readonly known?: string | undefined
   /** In a compacted topic: the log's end when the group began to read it. The group needs every tombstone from there on. */
   readonly since?: number | undefined
-  /** The topic's partition count. The group needs every record of a partition that is added later. */
-  readonly partitions?: number | undefined
   /** Unknown, malformed and repeated fields, kept verbatim so that rewriting the metadata preserves a newer release's fields. */
   readonly unknown?: readonly string[] | undefined
 }

@@ -13,7 +13,7 @@ import type { RecordSchema } from '../schema/define-record.ts'
 import { consumerGroupRecords } from './consumer-group-metadata.ts'
 import { groupMetadata } from './group-metadata.ts'
 import { groupOwner } from './group-owner.ts'
-import { legacyOffsetCommit, offsetCommit } from './offset-commit.ts'
+import { formerOffset, legacyOffsetCommit, offsetCommit } from './offset-commit.ts'
 import { shareGroupRecords } from './share-group-metadata.ts'
 
 export const coordinatorRecordSchemas = [
@@ -23,6 +23,7 @@ export const coordinatorRecordSchemas = [
   ...consumerGroupRecords,
   ...shareGroupRecords,
   groupOwner,
+  formerOffset,
 ] as const
 
 type Schema = (typeof coordinatorRecordSchemas)[number]

@@ -29,5 +29,26 @@ export const offsetCommit = defineRecord({
     /** Set if the client gave a retention time (OffsetCommit 2–4); −1: offsets.retention.minutes applies. */
     expireTimestamp: timestampMs({ versions: '1', default: NO_TIMESTAMP, ignorable: true }),
     topicId: uuid({ versions: '4+', tag: 0, default: ZERO_UUID, ignorable: true }),
+    /**
+     * The topic's partition count when the group first committed in it. The group needs every record of the other partitions. 0 if
+     * the count is unknown, or the group has read an earlier topic of this name. Not part of Kafka's schema.
+     */
+    firstPartitionCount: int32({ versions: '4+', tag: 10_000, default: 0, ignorable: true }),
+  },
+})
+
+/** What remains of an `OffsetCommit` that has expired, or whose topic was deleted. Kafka skips this type. */
+export const formerOffset = defineRecord({
+  key: 1101,
+  name: 'FormerOffset',
+  versions: '0',
+  keyFields,
+  fields: {
+    offset: offset(),
+    leaderEpoch: leaderEpoch(),
+    metadata: string(),
+    commitTimestamp: timestampMs(),
+    topicId: uuid(),
+    firstPartitionCount: int32(),
   },
 })

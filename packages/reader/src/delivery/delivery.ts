@@ -212,9 +212,10 @@ export class Delivery<Key, Value> {
         entry.cursor.recover()
         throw entry.error
       }
-      if (entry.kind === 'reset') {
+      if (entry.kind === 'reset' || entry.kind === 'skip') {
         queue.shift()
-        entry.cursor.seek(entry.to)
+        if (entry.kind === 'reset') entry.cursor.seek(entry.to)
+        else entry.cursor.skipDeleted(entry.endOffset)
         onDelivered()
         continue
       }

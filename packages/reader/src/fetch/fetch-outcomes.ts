@@ -268,6 +268,7 @@ export class FetchOutcomes {
         new CorruptBatchError(cursor, cursor.fetchOffset, corruptEndOffset, reason),
       )
     }
+    if (partitionData.hasMissedNothing) return this.#enqueueSkip(cursor, logStartOffset)
     if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE && !cursor.readReplica.isFollower)
       return this.#onOutOfRange(cursor, {
         logStartOffset,
@@ -328,6 +329,12 @@ export class FetchOutcomes {
     cursor.fail()
     const position = positionAfterReset(to, cursor.fetchOffset, logStartOffset)
     this.#queue.push({ kind: 'reset', cursor, generation: cursor.generation, to: position })
+  }
+
+  /** Passes deleted transaction markers and aborted records, after the fetched records. */
+  #enqueueSkip(cursor: PartitionCursor, endOffset: number): void {
+    cursor.fail()
+    this.#queue.push({ kind: 'skip', cursor, generation: cursor.generation, endOffset })
   }
 
   #onSuccess(cursor: PartitionCursor): void {

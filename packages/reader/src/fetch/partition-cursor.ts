@@ -265,6 +265,12 @@ export class PartitionCursor {
     if (this.#deliveredEnd !== UNKNOWN) this.skipped = { offset: this.#deliveredEnd, endOffset: offset }
   }
 
+  /** Like `skipTo`, for offsets below the log start offset. Fetching continues there. */
+  skipDeleted(logStartOffset: number): void {
+    this.skipTo(logStartOffset, NO_LEADER_EPOCH)
+    this.recover()
+  }
+
   /** Starts at a committed offset. The leader compares the epoch with its history, and reports a truncation (KIP-320). */
   resumeAt(offset: number, epoch: LeaderEpoch): void {
     this.onStartResolved(offset)

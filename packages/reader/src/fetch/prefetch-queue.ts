@@ -43,7 +43,15 @@ interface FetchReset {
   readonly to: Position
 }
 
-type PrefetchEntry = FetchedChunk | FetchFailure | FetchReset
+/** The offsets up to `endOffset` were deleted, but held no message. */
+interface FetchSkip {
+  readonly kind: 'skip'
+  readonly cursor: PartitionCursor
+  readonly generation: number
+  readonly endOffset: number
+}
+
+type PrefetchEntry = FetchedChunk | FetchFailure | FetchReset | FetchSkip
 
 export class PrefetchQueue {
   /** Slots below `#head` are cleared at once. With a fast broker the queue never empties, and would retain old chunks. */

@@ -128,8 +128,7 @@ it('a member reports its retries and a refused commit as events', () =>
     const reader = consumer().subscribe('flights', MANUAL)
     looping(reader)
     await advance(100)
-    // After the first rejection for its size, the commit is sent again without the partition count.
-    const codes = ['OFFSET_METADATA_TOO_LARGE', 'OFFSET_METADATA_TOO_LARGE', 'COORDINATOR_LOAD_IN_PROGRESS']
+    const codes = ['OFFSET_METADATA_TOO_LARGE', 'COORDINATOR_LOAD_IN_PROGRESS']
     group.intercept('OffsetCommit', ({ topics }) => {
       const partitions = [{ partitionIndex: 0, errorCode: ErrorCode[codes.pop()] }]
       return { topics: topics.map((topic) => ({ ...topic, partitions })) }

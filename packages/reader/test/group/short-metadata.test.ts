@@ -7,9 +7,9 @@ import { Kafka, logLevel } from '../../../kafkajs/src/index.ts'
 const OPTIONS = { config: { 'offset.metadata.max.bytes': 40 } }
 const ONLY_TAG = { offset: 1, metadata: expect.stringMatching(/^topic:[^;]*$/) }
 
-it.each(['earliest', 'latest'])('a member from %s commits without its summary of topics, and warns', (from) =>
+it("a member with from: 'latest' commits without its summary of topics, and warns", () =>
   inSimulation(async ({ sim, send, consumer, committed, warnings }) => {
-    const reader = consumer().subscribe(orders, { from, commit: 'manual' })
+    const reader = consumer().subscribe(orders, { from: 'latest', commit: 'manual' })
     const first = reader[Symbol.asyncIterator]().next()
     await sim.sleep(5000)
     await send(1)
@@ -17,8 +17,7 @@ it.each(['earliest', 'latest'])('a member from %s commits without its summary of
     await reader.commit()
     expect(await committed()).toMatchObject(ONLY_TAG)
     expect(warnings.at(-1)).toContain('offset.metadata.max.bytes')
-  }, OPTIONS),
-)
+  }, OPTIONS))
 
 it('a commit of explicit offsets leaves the summary out too', () =>
   inSimulation(async ({ sim, send, committed }) => {

@@ -1,6 +1,7 @@
 /**
  * A log's compaction state, kept in a file beside its segments: when the last compaction ended, when the next tombstone
- * may be dropped, and up to which offset tombstones were dropped. Transaction markers count as tombstones here.
+ * may be dropped, and up to which offset tombstones were dropped. Transaction markers count as tombstones here. The file
+ * also has the `DeletedTail`, of any log.
  *
  * Must not know: when the file is written (`Flusher`), how a log is compacted or replicated.
  * Invariants: every dropped tombstone lies below `droppedTombstonesEnd`, and the log has no value that a tombstone
@@ -18,13 +19,23 @@ import {
 } from '../files/mirrored-checkpoint.ts'
 import type { SegmentState } from '../segment/segment.ts'
 
+/** The end of what was deleted from a log's start, as far as it held only transaction markers and aborted records. */
+export interface DeletedTail {
+  readonly startOffset: Offset
+  /** From here on, it held only markers. */
+  readonly markersStartOffset: Offset
+  /** The log start offset after the deletion. */
+  readonly endOffset: Offset
+}
+
 /** The persisted compaction state. It is plain data, so that log recovery can return it from a worker thread. */
 export interface CompactionState {
   /** The time at which the last compaction ended; `NO_TIMESTAMP` if there was none. */
   readonly compactedAt: TimestampMs
   readonly droppedTombstonesEnd: Offset
-  /** The same without transaction markers. Undefined if it is equal or unknown, as after copying from another replica. */
+  /** The same without transaction markers. Undefined if it is equal or unknown. */
   readonly deletedKeysEnd?: Offset | undefined
+  readonly deletedTail?: DeletedTail | undefined
   /** The earliest delete horizon of any tombstone in the cleaned segments; `NO_TIMESTAMP` if there is no tombstone. */
   readonly nextHorizon: TimestampMs
   /** The sizes of the cleaned segments, by `segmentSizeKey`. Used to detect a file reverted to an older version. */
@@ -43,6 +54,7 @@ const COMPACTED_AT = 'compacted-at-ms'
 const NEXT_HORIZON = 'next-delete-horizon-ms'
 const DROPPED_TOMBSTONES_END = 'dropped-tombstones-end-offset'
 const DELETED_KEYS_END = 'deleted-keys-end-offset'
+const DELETED_TAIL = ['deleted-tail-start-offset', 'deleted-markers-start-offset', 'deleted-tail-end-offset'] as const
 const SEGMENT_BYTES = 'segment-bytes'
 
 const FORMAT: MirroredFormat = { fieldCount: 2, isEntryKept: false }
@@ -67,7 +79,9 @@ export function readCompactionState(disk: Disk, directory: string): CompactionSt
   )
   const numbers = new Map(entries?.map(([name, value]) => [name!, Number(value)]))
   const sizes = [...numbers].filter(([name]) => name.startsWith(SEGMENT_BYTES))
+  const [startOffset, markersStartOffset, endOffset] = DELETED_TAIL.map((name) => numbers.get(name))
   return {
+    ...(endOffset !== undefined && { deletedTail: { startOffset, markersStartOffset, endOffset } as DeletedTail }),
     ...(sizes.length > 0 && { segmentSizes: new Map(sizes) }),
     compactedAt: (numbers.get(COMPACTED_AT) ?? NO_TIMESTAMP) as TimestampMs,
     nextHorizon: (numbers.get(NEXT_HORIZON) ?? NO_TIMESTAMP) as TimestampMs,
@@ -98,6 +112,10 @@ export class CompactionHistory {
     return Math.min(this.#state.deletedKeysEnd ?? Infinity, this.droppedTombstonesEnd) as Offset
   }
 
+  get deletedTail(): DeletedTail | undefined {
+    return this.#state.deletedTail
+  }
+
   get nextHorizon(): TimestampMs {
     return this.#state.nextHorizon
   }
@@ -108,9 +126,11 @@ export class CompactionHistory {
   }
 
   serialize(): Buffer {
-    const { compactedAt, droppedTombstonesEnd, nextHorizon, segmentSizes = [] } = this.#state
+    const { compactedAt, droppedTombstonesEnd, nextHorizon, deletedTail: tail, segmentSizes = [] } = this.#state
     const entries: [string, number][] = [[DROPPED_TOMBSTONES_END, droppedTombstonesEnd]]
     if (this.deletedKeysEnd < droppedTombstonesEnd) entries.push([DELETED_KEYS_END, this.deletedKeysEnd])
+    if (tail !== undefined)
+      entries.push([DELETED_TAIL[0], tail.startOffset], [DELETED_TAIL[1], tail.markersStartOffset], [DELETED_TAIL[2], tail.endOffset])
     if (compactedAt >= 0) entries.push([COMPACTED_AT, compactedAt])
     if (nextHorizon >= 0) entries.push([NEXT_HORIZON, nextHorizon])
     return formatMirroredCheckpoint(
@@ -166,8 +186,12 @@ export class CompactionHistory {
     return true
   }
 
+  onStartDeleted(deletedTail: DeletedTail): void {
+    this.#update({ deletedTail })
+  }
+
   onLogReset(): void {
-    this.#update({ ...NEVER_COMPACTED, segmentSizes: undefined, deletedKeysEnd: undefined })
+    this.#update({ ...NEVER_COMPACTED, segmentSizes: undefined, deletedKeysEnd: undefined, deletedTail: undefined })
   }
 
   /** Caps `droppedTombstonesEnd` at the log end offset, so that it doesn't cover records that the new leader appends. */
@@ -184,6 +208,7 @@ export class CompactionHistory {
   tryFollowLeader(
     leaderDroppedEnd: Offset,
     log: { readonly isEmpty: boolean; readonly endOffset: Offset },
+    leaderDeletedKeysEnd: Offset = leaderDroppedEnd,
   ): boolean {
     const localDroppedEnd = this.droppedTombstonesEnd
     const isBehind = log.endOffset < leaderDroppedEnd
@@ -191,7 +216,7 @@ export class CompactionHistory {
     // The local `droppedTombstonesEnd` may come from an earlier leader and exceed the log end offset. Lowering it is safe: the
     // follower can't have missed a tombstone at offsets that it has not fetched yet.
     if (log.isEmpty || isBehind)
-      this.#update({ droppedTombstonesEnd: leaderDroppedEnd, deletedKeysEnd: undefined })
+      this.#update({ droppedTombstonesEnd: leaderDroppedEnd, deletedKeysEnd: leaderDeletedKeysEnd < leaderDroppedEnd ? leaderDeletedKeysEnd : undefined })
     else if (localDroppedEnd > log.endOffset) this.#update({ droppedTombstonesEnd: log.endOffset })
     return true
   }

@@ -117,12 +117,15 @@ export class LogCompaction {
    * Call this before appending records from a leader that has dropped its tombstones below `leaderDroppedEnd`.
    * @returns false if this log may have missed such a tombstone, and must be truncated fully and fetched again
    */
-  tryFollowLeader(leaderDroppedEnd: Offset): boolean {
+  tryFollowLeader(leaderDroppedEnd: Offset, leaderDeletedKeysEnd?: Offset): boolean {
     const { logStartOffset, logEndOffset: endOffset } = this.#components.log
-    return this.#components.compactions.tryFollowLeader(leaderDroppedEnd, {
-      isEmpty: logStartOffset === endOffset,
-      endOffset,
-    })
+    return this.#components.compactions.tryFollowLeader(leaderDroppedEnd, { isEmpty: logStartOffset === endOffset, endOffset }, leaderDeletedKeysEnd)
+  }
+
+  /** Whether the offsets from `offset` to the log start offset are known to have held nothing that a consumer gets. */
+  hasDeletedNoMessages(offset: Offset, logStartOffset: Offset, isCommittedOnly: boolean): boolean {
+    const tail = this.#components.compactions.deletedTail
+    return tail?.endOffset === logStartOffset && offset >= (isCommittedOnly ? tail.startOffset : tail.markersStartOffset)
   }
 
   /** Whether compaction may have rewritten this log's batches, so that they can differ between replicas. */

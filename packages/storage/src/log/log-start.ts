@@ -7,8 +7,9 @@
 import { assert } from '@millrace/base'
 import type { Offset } from '@millrace/base'
 import type { LogCompaction } from '../compaction/log-compaction.ts'
-import type { DiskCallback } from '../files/disk-step.ts'
+import { catchDiskError, type DiskCallback } from '../files/disk-step.ts'
 import type { Segment } from '../segment/segment.ts'
+import { findDeletedTail } from './deleted-tail.ts'
 import type { LogComponents } from './log-components.ts'
 import {
   findDeletionReasons,
@@ -56,12 +57,12 @@ export class LogStart {
     const deletesAll = offset > this.#offset && offset === log.logEndOffset
     const needsSnapshot = deletesAll && producers.table.size > 0 && isHealthy() && !flusher.isPaused
     if (needsSnapshot) flusher.runOrFailLog(() => producers.takeSnapshot(offset, all))
-    if (offset > this.#offset) this.#offset = offset
+    const hasNewTail = this.#raiseTo(offset)
     const kept = all.findIndex(
       (segment, index) => segment.endOffset > this.#offset || index === all.length - 1,
     )
     // Don't drop segments while compaction is swapping them. A later call drops those below the log start offset.
-    this.#dropOldestSegments(compaction.isSwapping ? 0 : kept, done, needsSnapshot)
+    this.#dropOldestSegments(compaction.isSwapping ? 0 : kept, done, needsSnapshot || hasNewTail)
   }
 
   /** See `Log.releaseDeletedRecords`. */
@@ -88,11 +89,10 @@ export class LogStart {
     if (deletionReasons.length === segments.all.length && !appender.rollToDelete()) deletionReasons.pop()
     const count = deletionReasons.length
     if (count === 0 && dropped.pendingRename.length === 0) return 0
-    const start = segments.all[count]!.baseOffset
-    if (start > this.#offset) this.#offset = start
+    const hasNewTail = this.#raiseTo(segments.all[count]!.baseOffset)
     if (count > 0)
       logSegmentDeletion(options.logger, options.directory, segments.all, deletionReasons, rule !== undefined)
-    this.#dropOldestSegments(count)
+    this.#dropOldestSegments(count, undefined, hasNewTail)
     return count
   }
 
@@ -103,6 +103,23 @@ export class LogStart {
       segments.all[this.#findDeletableSegments(nowWallMs, highWatermark, rule).length - 1]?.endOffset ??
       this.#offset
     )
+  }
+
+  /** @returns whether the log has a new `DeletedTail`, which the next flush saves */
+  #raiseTo(offset: Offset): boolean {
+    if (offset <= this.#offset) return false
+    const { options, compactions, flusher, isHealthy } = this.#components
+    const before = compactions.deletedTail
+    if (options.tracksProducers !== false && isHealthy() && !flusher.isPaused) {
+      // Unreadable records must not prevent their own deletion. They count as messages.
+      const error = catchDiskError(() => {
+        const tail = findDeletedTail(this.#components, offset)
+        if (tail !== null) compactions.onStartDeleted(tail)
+      })
+      if (error !== null) options.logger.warn({ error }, 'the last deleted records could not be read')
+    }
+    this.#offset = offset
+    return compactions.deletedTail !== before
   }
 
   #findDeletableSegments(nowWallMs: number, highWatermark: Offset, rule?: RetentionConfig): DeletionReason[] {
@@ -118,7 +135,7 @@ export class LogStart {
   }
 
   /** Removes the first `count` segments. Their files are deleted once the new start is durable. */
-  #dropOldestSegments(count: number, done: DiskCallback = () => undefined, hasNewSnapshot = false): void {
+  #dropOldestSegments(count: number, done: DiskCallback = () => undefined, hasNewFile = false): void {
     const { log, segments, flusher, dropped, reader } = this.#components
     const isJournaled = count > 0 && flusher.isJournaled(segments.all.slice(0, count))
     if (count > 0) {
@@ -133,7 +150,7 @@ export class LogStart {
     const isSnapshotDurable = log.recoveryPoint > segments.first.baseOffset || log.producers.length === 0
     // Also flush if a dropped segment has journal entries. That segment's file stays open, and so uses disk space, until the next
     // flush.
-    const needsFlush = hasNewSnapshot || (count > 0 && (!isSnapshotDurable || isJournaled))
+    const needsFlush = hasNewFile || (count > 0 && (!isSnapshotDurable || isJournaled))
     if (needsFlush) this.#flushThenPersist(done)
     else if (this.canCheckpoint) this.#persistStartOffset(done)
     else this.#waiting.push(done)

@@ -66,6 +66,8 @@ export class RunState implements OutcomeSink {
   readonly #corruptionCounts = new Map<number, number>()
   readonly #prepared = Promise.withResolvers<void>()
   readonly #closing = new AbortController()
+  /** Set once a restore has found that the topics are copies, in which any offset may be out of range. */
+  #copiedError: Error | null = null
 
   constructor(host: OutcomeSinkHost, plan: StatePlan, settings: TransformSettings & TimeSettings) {
     const { cluster, group } = host
@@ -220,7 +222,8 @@ export class RunState implements OutcomeSink {
   }
 
   explainReadError(error: Error): Error {
-    return error instanceof OffsetOutOfRangeError ? createInputLostError(this.#host.group, error) : error
+    if (!(error instanceof OffsetOutOfRangeError)) return error
+    return this.#copiedError ?? createInputLostError(this.#host.group, error)
   }
 
   #status(): StateStatus {
@@ -329,8 +332,9 @@ export class RunState implements OutcomeSink {
   #onMismatch(task: StreamTask, mismatch: StateMismatch, sequence: number): void {
     const name = task.name
     const mismatchId = `${mismatch.kind} ${sequence}`
-    if (this.#mismatches.get(name) === mismatchId)
-      return this.#host.stop(createRestoreError(this.#host.group, task.stage, task.partition, mismatch))
+    const error = createRestoreError(this.#host.group, task.stage, task.partition, mismatch)
+    if (mismatch.kind === 'copied') this.#copiedError = error
+    if (this.#mismatches.get(name) === mismatchId) return this.#host.stop(error)
     this.#mismatches.set(name, mismatchId)
     task.close()
   }

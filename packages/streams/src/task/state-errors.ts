@@ -209,8 +209,7 @@ export function createInputLostError(group: string, error: OffsetOutOfRangeError
   return createStateMismatchError(
     group,
     `${partitionName(error)} no longer has offset ${error.offset}, which the run has not read. Records or tombstones have expired, or the log was truncated`,
-    `If the topics were copied from another cluster, run millrace group migrate ${shellWord(group)} --from OLD_CLUSTER. ` +
-      `To go on without those records, run \`${formatResetCommand(group, error)}\`, or set offsetReset: 'earliest'`,
+    `To go on without those records, run \`${formatResetCommand(group, error)}\`, or set offsetReset: 'earliest'`,
   )
 }
 

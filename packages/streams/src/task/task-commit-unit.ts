@@ -60,12 +60,7 @@ interface InputOffset extends OffsetDetails {
 }
 
 /** The next owner then takes its event time from the checkpoint, and does not search for a state entry that crashes the process. */
-const OMITTED_FROM_SHORT_METADATA = {
-  watermark: undefined,
-  known: undefined,
-  partitions: undefined,
-  entryTries: undefined,
-}
+const OMITTED_FROM_SHORT_METADATA = { watermark: undefined, known: undefined, entryTries: undefined }
 
 export class TaskCommitUnit extends CommitUnit {
   /** The uncommitted change sets. Each has an entry in the output buffer, whose `offset` is the change set's number. */

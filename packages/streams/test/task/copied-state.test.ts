@@ -95,6 +95,23 @@ describe('a run stops, also at its second start, if a copy has', () => {
   )
 })
 
+it('names only group migrate if a copied offset is out of range', () =>
+  withSum(async (rig) => {
+    await commitAgain(rig, 'billing', await replaceByCopies(rig, 'billing'), () => 100, mirrored)
+    const error = await rig.start().done.catch((thrown) => thrown)
+    expect(error).toMatchObject(COPIED)
+    expect(error.message).not.toContain('reset-offsets')
+  }))
+
+it('names only reset-offsets if records were deleted unread', () =>
+  withSum(async (rig) => {
+    await rig.put([['a', 4]])
+    await rig.admin.deleteRecords([{ topic: 'orders', partition: 0, before: 3 }])
+    const error = await rig.start().done.catch((thrown) => thrown)
+    expect(error.message).toContain('reset-offsets')
+    expect(error.message).not.toContain('migrate')
+  }))
+
 it('warns if a run starts without state at offsets that another tool has set', () =>
   withSum(async (rig) => {
     const commits = await replaceByCopies(rig, 'billing', { without: /^store/ })

@@ -12,6 +12,7 @@ const log = { debug() {}, info() {}, warn() {}, error() {} }
 const config = {
   'log.retention.check.interval.ms': 1000,
   'log.cleaner.backoff.ms': 1000,
+  'offsets.retention.check.interval.ms': 1000,
   'offsets.topic.num.partitions': 1,
   'transaction.state.log.num.partitions': 1,
 }
@@ -32,8 +33,8 @@ function withCluster(body, options: SimulateOptions = {}) {
         await sim.sleep(2000)
       },
       /** Runs the group for a moment. @returns what it has handled, and then the error that stopped it */
-      async consume(runOptions = {}, method = 'run') {
-        await using consumer = new Consumer({ ...client, group: 'billing' })
+      async consume(runOptions = {}, method = 'run', consumerOptions = {}) {
+        await using consumer = new Consumer({ ...client, group: 'billing', ...consumerOptions })
         const seen = []
         const run = consumer[method](
           'orders',
@@ -176,6 +177,97 @@ it.each(['earliest', 'latest'])(
     }),
 )
 
+it('a group stops at a gap in a partition that was added after a reset', () =>
+  withCluster(async ({ sim, admin, send, consume }) => {
+    await sim.createTopic('orders', { partitions: 10 })
+    await admin.alterGroupOffsets('billing', [{ topic: 'orders', partition: 9, offset: 0 }])
+    await admin.createPartitions([{ name: 'orders', totalPartitions: 11 }])
+    await sim.sleep(1000)
+    await send({ partition: 10, value: 'deleted' }, { partition: 10, value: 'kept' })
+    await admin.deleteRecords([{ topic: 'orders', partition: 10, before: 1 }])
+    expect(await consume()).toEqual([expect.stringContaining('orders-10 has no offset 0')])
+  }))
+
+it.each([
+  [0, ['a', 'b']],
+  [1, [RESET]],
+])("from: 'latest' passes nothing in a recreated topic that starts at offset %i", (before, expected) =>
+  withCluster(async ({ sim, admin, send, consume }) => {
+    await send({ value: 'old' })
+    await consume({ from: 'latest' })
+    await admin.deleteTopics(['orders'])
+    await sim.createTopic('orders')
+    await send({ value: 'a' }, { value: 'b' })
+    await admin.deleteRecords([{ ...ORDERS, before }])
+    expect(await consume({ from: 'latest' })).toEqual(expected)
+  }),
+)
+
+/** The group has handled `a`, and its offsets have expired. @param configs the topic's */
+function withExpiredGroup(configs, body) {
+  return withCluster(async (rig) => {
+    await rig.sim.createTopic('orders', { configs })
+    await rig.send({ value: 'a' })
+    await rig.consume()
+    await rig.send({ value: 'b' })
+    await rig.passDays(31)
+    expect(await rig.admin.listGroupOffsets('billing')).toEqual([])
+    expect(await rig.admin.listGroups()).toEqual([])
+    await rig.send({ value: 'c' })
+    await body(rig)
+  })
+}
+
+it.each([
+  ['run', 'earliest'],
+  ['transform', 'latest'],
+])('a %s from %s continues at its expired offset, and commits it again', (method, from) =>
+  withExpiredGroup({ 'retention.ms': '-1' }, async ({ sim, admin, consume }) => {
+    await sim.kill(1)
+    await sim.restart(1)
+    expect(await consume({ from }, method)).toEqual(['b', 'c'])
+    expect(await admin.listGroupOffsets('billing')).toMatchObject([{ offset: 3 }])
+  }),
+)
+
+it.each([
+  ['reset', (admin) => admin.alterGroupOffsets('billing', [{ ...ORDERS, offset: 2 }])],
+  ['deleted', (admin) => admin.deleteGroups(['billing'])],
+])('a group whose offsets have expired stops at a gap until it is %s', (_, remedy) =>
+  withExpiredGroup({}, async ({ admin, consume }) => {
+    expect(await consume()).toEqual([RESET])
+    await remedy(admin)
+    expect(await consume()).toEqual(['c'])
+  }),
+)
+
+it.each(['read_committed', 'read_uncommitted'])(
+  'a %s group passes deleted markers, and deleted aborted records unless it reads them',
+  (isolationLevel) =>
+    withCluster(async ({ sim, admin, client, send, consume, passDays }) => {
+      await using writer = new Producer({ ...client, transactionalId: 'writer' })
+      await writer.transaction((transaction) => transaction.send('orders', { value: 'a' }))
+      await admin.alterGroupOffsets('billing', [{ ...ORDERS, offset: 1 }])
+      await admin.alterGroupOffsets('behind', [{ ...ORDERS, offset: 0 }])
+      await passDays(8)
+      const aborted = writer.transaction(async (transaction) => {
+        await transaction.send('orders', { value: 'aborted' })
+        await sim.sleep(100)
+        throw new Error('abort')
+      })
+      await expect(aborted).rejects.toThrow('abort')
+      await sim.sleep(100)
+      await passDays(8)
+      await sim.kill(1)
+      await sim.restart(1)
+      await send({ value: 'b' })
+      expect(await consume({}, 'run', { isolationLevel })).toEqual([isolationLevel === 'read_committed' ? 'b' : RESET])
+      expect(await consume({}, 'run', { isolationLevel, group: 'behind' })).toEqual([
+        expect.stringContaining('has no offset 0'),
+      ])
+    }),
+)
+
 it('an old partition without an offset starts at its oldest record', () =>
   withCluster(async ({ sim, admin, client, send, consume }) => {
     await sim.createTopic('orders', { partitions: 2 })
@@ -220,27 +312,35 @@ it('a reader that misses a tombstone fails, and a new reader is not affected', (
     { config: { ...config, 'offsets.retention.minutes': 100 * 1440 } },
   ))
 
-it('a dropped transaction marker is not a missed tombstone', () =>
-  withCluster(async ({ sim, client, consume, passDays }) => {
-    const configs = {
-      'cleanup.policy': 'compact',
-      'delete.retention.ms': '1000',
-      'segment.ms': '3600000',
-      'min.cleanable.dirty.ratio': '0.01',
-    }
-    await sim.createTopic('orders', { configs })
-    await using writer = new Producer({ ...client, transactionalId: 'writer' })
-    const put = (value) =>
-      writer.transaction((transaction) => transaction.send('orders', { key: 'a', value }))
-    await put('0')
-    expect(await consume()).toEqual(['0'])
-    for (const value of ['1', '2', '3', '4']) {
-      await put(value)
-      await sim.sleep(12_000)
-      await passDays(0.1)
-    }
-    expect((await consume()).at(-1)).toBe('4')
-  }))
+it.each([1, 2])('a dropped transaction marker is not a missed tombstone, on broker %i', (broker) =>
+  withCluster(
+    async ({ sim, admin, client, consume, passDays }) => {
+      const configs = {
+        'cleanup.policy': 'compact',
+        'delete.retention.ms': '1000',
+        'segment.ms': '3600000',
+        'min.cleanable.dirty.ratio': '0.01',
+      }
+      await admin.createTopics([{ name: 'orders', assignments: [[1]], configs }])
+      await using writer = new Producer({ ...client, transactionalId: 'writer' })
+      const put = (value) =>
+        writer.transaction((transaction) => transaction.send('orders', { key: 'a', value }))
+      await put('0')
+      expect(await consume()).toEqual(['0'])
+      for (const value of ['1', '2', '3', '4']) {
+        await put(value)
+        await sim.sleep(12_000)
+        await passDays(0.1)
+      }
+      await admin.alterPartitionReassignments([{ ...ORDERS, replicas: [broker] }])
+      await sim.waitFor(
+        async () => (await admin.describeTopics(['orders']))[0].partitions[0].leader === broker,
+      )
+      expect((await consume()).at(-1)).toBe('4')
+    },
+    { brokers: broker },
+  ),
+)
 
 it('tombstones stay as long as offsets, but one day in internal topics', () =>
   withCluster(async ({ sim, admin }) => {

@@ -196,13 +196,14 @@ export class ReplicaFetcher implements ReplicaFetchSender {
       )
       return null
     }
-    const { hasComparedDeleted, isTiered, arrivedMs, producers } = response
+    const { hasComparedDeleted, isTiered, arrivedMs, producers, tombstonesStartOffset } = response
     return {
       kind: 'records',
       records: records !== null && arrivedMs >= 0 ? { ...records, arrivedMs } : records,
       highWatermark,
       logStartOffset,
       droppedTombstonesEnd,
+      ...(tombstonesStartOffset >= 0 && { deletedKeysEnd: tombstonesStartOffset }),
       hasComparedDeleted,
       isTiered,
       ...(producers !== null && { producers }),
