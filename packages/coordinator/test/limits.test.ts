@@ -94,7 +94,8 @@ describe('tombstones that are too many for one turn', () => {
     driver.step({ kind: 'metadata', topics: topicsNamed(names, 1) })
     commit(driver, 7, { groupId, topic: 't49' })
     driver.advance(100)
-    expect([...driver.core.store.records()]).toMatchObject([{ value: { offset: 7 } }])
+    const offsets = [...driver.core.store.records()].filter(({ type }) => type === 'OffsetCommit')
+    expect(offsets).toMatchObject([{ value: { offset: 7 } }])
     expect(driver.longestAppend).toBeLessThan(200)
   })
 

@@ -30,6 +30,7 @@ describe('a committed offset expires', () => {
     expect(committed(driver)).toBe(-1)
     expect(describeGroup(driver).errorCode).toBe(ErrorCode.GROUP_ID_NOT_FOUND)
     expect(driver.core.store.bytes).toBe(0)
+    driver.ask('DeleteGroups', { groupsNames: ['g'] })
     expect(driver.timerAtMonoMs).toBeNull()
   })
 

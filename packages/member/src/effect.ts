@@ -84,11 +84,12 @@ export type MemberEffect =
       readonly topicId: Uuid
       /**
        * Where reading starts. `default`: at the subscription's `from`. `earliest`: for a partition created after subscribing.
-       * `agoMs`: that long ago, for a partition that may be new.
+       * `beginning`: at offset 0, for a partition that is certainly new. `agoMs`: that long ago, for a partition that may be new.
        */
       readonly at:
         | 'default'
         | 'earliest'
+        | 'beginning'
         | { readonly agoMs: number }
         | { readonly offset: number; readonly leaderEpoch: LeaderEpoch }
       /** The metadata that was committed with the offset; empty if there is none. */

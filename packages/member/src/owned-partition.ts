@@ -105,8 +105,8 @@ export class OwnedPartition implements TopicPartition {
     this.#requestedOffset = storedOffset
   }
 
-  /** The offset of `onStarted` has expired, or is the start of a new partition. Other clients and tools see it only after a commit. */
-  onStartUncommitted(): void {
+  /** The offset of `onStarted` has expired. Other clients and tools see it again only after a commit. */
+  onStartExpired(): void {
     this.storedOffset = -1
     this.mustCommitStart = true
   }

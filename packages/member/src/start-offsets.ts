@@ -121,6 +121,9 @@ export class StartOffsets {
     if (committed === undefined || committed.committedOffset < 0) {
       at = this.#topics.isNew(partition) ? 'earliest' : this.earlier.chooseStart(partition)
       partition.mustCommitStart = commit === 'processed'
+    } else if (committed.isUncommitted === true && committed.committedOffset === 0 && !committed.metadata) {
+      at = 'beginning'
+      partition.mustCommitStart = commit === 'processed'
     } else if (isForOtherTopic(stored, this.#topics.clusterId, topicId)) {
       at = 'earliest'
       // The committed offset belongs to an earlier topic with the same name, so overwrite it. Other clients don't check the topic
@@ -134,7 +137,7 @@ export class StartOffsets {
     }
     const metadata = storedOffset >= 0 ? stored : {}
     partition.onStarted(storedOffset, metadata)
-    if (committed?.isUncommitted === true && commit === 'processed') partition.onStartUncommitted()
+    if (storedOffset >= 0 && committed?.isUncommitted === true && commit === 'processed') partition.onStartExpired()
     this.#outbox.emit({ kind: 'start', partition: toTopicPartition(partition), topicId, at, metadata })
   }
 }

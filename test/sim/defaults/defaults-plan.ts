@@ -29,7 +29,6 @@ const FAULTS = [
   'cut-off-application',
 ] as const
 
-/** All are shorter than the 30 days after which a group's offsets expire. */
 const ABSENCES_IN_DAYS = [
   [0.5, 2],
   [7.5, 1.5],
@@ -58,6 +57,8 @@ export interface Absence {
   readonly daysBefore: number
   /** The days from one round of writes to the next. */
   readonly days: readonly number[]
+  /** Whether stopped readers stay away for another month, in which their offsets and the tombstones expire. */
+  readonly outlastsOffsets: boolean
 }
 
 export interface DefaultsPlan {
@@ -72,7 +73,7 @@ export function drawDefaultsPlan(seed: number): DefaultsPlan {
   const rng = seededRng(seed).fork('defaults')
   const size = pick(rng, SIZES)
   const steps: (Fault | Absence)[] = Array.from({ length: 2 + rng.below(2) }, () => drawFault(rng))
-  steps.splice(rng.below(steps.length + 1), 0, drawAbsence(rng))
+  steps.splice(rng.below(steps.length + 1), 0, drawAbsence(rng, seed))
   const earlyBrokersMin = size.isCombined === true ? size.controllers : 1
   return {
     size,
@@ -93,11 +94,13 @@ function drawFault(rng: Rng): Fault {
   }
 }
 
-function drawAbsence(rng: Rng): Absence {
+function drawAbsence(rng: Rng, seed: number): Absence {
   return {
     kind: pick(rng, ['stop-readers', 'stop-readers', 'stop-workers', 'pause-queue'] as const),
     manner: pick(rng, ['close', 'kill', 'pause'] as const),
     daysBefore: pick(rng, [0, 6.75]),
     days: pick(rng, ABSENCES_IN_DAYS),
+    // These runs are expensive, so only one in four is.
+    outlastsOffsets: seed % 4 === 0,
   }
 }

@@ -20,6 +20,8 @@ const LOOK_MS = 1000
 const WAIT_MS = 100_000
 /** The log cleaner looks for work every 15 s. */
 const CLEANER_MS = 16_000
+/** Offsets expire by a jump of all clocks only after an hour, at the next of the checks that run every ten minutes. */
+const OFFSET_EXPIRY_DELAY_MS = 71 * 60_000
 /** A segment that was written while a clock was ahead may stay for two such periods, but not until that clock's date. */
 const EXPIRY_MS = RETENTION_MS + 2 * DAY_MS
 
@@ -155,7 +157,7 @@ class DefaultsRun {
     }
   }
 
-  #playAbsence({ kind, manner, daysBefore, days }: Absence): void {
+  #playAbsence({ kind, manner, daysBefore, days, outlastsOffsets }: Absence): void {
     const cluster = this.#cluster
     const absent = {
       'stop-readers': this.#readers,
@@ -177,10 +179,21 @@ class DefaultsRun {
       cluster.fastForward(count * DAY_MS)
       this.#operator.verifyRecords()
     }
+    if (kind === 'stop-readers' && outlastsOffsets) this.#expireOffsets()
     cluster.world.runFor(CLEANER_MS)
     cluster.checkRetention()
     if (kind === 'pause-queue') this.#operator.setQueuePaused(false)
     else for (const application of absent) application.start()
+  }
+
+  #expireOffsets(): void {
+    const cluster = this.#cluster
+    // The retention begins when the members' sessions have ended.
+    cluster.world.runFor(WAIT_MS)
+    this.#ledger.haveTombstonesExpired = true
+    cluster.fastForward(31 * DAY_MS)
+    cluster.world.runFor(OFFSET_EXPIRY_DELAY_MS)
+    for (const { program } of this.#readers) this.#operator.verifyNoOffsets(program.name)
   }
 
   /** Waits until the last fault has left no trace, and checks everything. */

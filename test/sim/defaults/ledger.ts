@@ -41,6 +41,8 @@ export class Ledger {
   readonly users = new Map<string, string>()
   /** The compacted topic's last record, which is never a tombstone. */
   lastUser = { key: '', offset: -1 }
+  /** Whether the readers were stopped for longer than tombstones stay. */
+  haveTombstonesExpired = false
   /** The step that is being played. */
   context = 'at the start'
   readonly #world: World

@@ -69,6 +69,11 @@ export class Operator {
     ledger.compareUsers('record-stays', 'the compacted topic', users)
   }
 
+  verifyNoOffsets(group: string): void {
+    if (this.#perform(() => this.#admin.listGroupOffsets(group)).length > 0)
+      this.#ledger.violate('offsets-expire', `${group} still has offsets`)
+  }
+
   /** @returns a record that is still stored, apart from dead letters and the compacted topic; null if there is none */
   findStoredRecord(): string | null {
     const stored = this.#readLedgerTopics()
@@ -115,7 +120,8 @@ export class Operator {
       const starts = await this.#admin.listOffsets(
         committed.map(({ topic, partition }) => ({ topic, partition, at: 'earliest' })),
       )
-      if (starts.every(({ offset }, i) => offset <= committed[i]!.offset))
+      const mayMissTombstones = this.#ledger.haveTombstonesExpired && onlyTopic === TOPICS.users
+      if (!mayMissTombstones && starts.every(({ offset }, i) => offset <= committed[i]!.offset))
         throw this.#ledger.violate(
           'keeps-running',
           `${group} has missed no record, but failed with ${String(error)}`,

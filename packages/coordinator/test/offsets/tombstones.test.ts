@@ -52,7 +52,7 @@ describe.each(['OffsetCommit', 'TxnOffsetCommit'] as const)('the offsets of %s a
     driver.advance(9)
     expect(driver.core.store.size).toBe(1)
     driver.advance(1)
-    expect([driver.core.bytes, driver.timerAtMonoMs]).toEqual([0, null])
+    expect(driver.core.bytes).toBe(0)
   })
 })
 
@@ -63,7 +63,7 @@ it('offsets without a topic id go with their topic, unless they were committed a
   driver.step({ kind: 'metadata', topics: REPLACED })
   commit(driver, 7, { version: 4, ...retained })
   driver.advance(100)
-  expect([...driver.core.store.records()]).toMatchObject([{ value: { offset: 7 } }])
+  expect([...driver.core.store.records()]).toMatchObject([{ type: 'FormerOffset' }, { value: { offset: 7 } }])
 })
 
 it('a deletion that the log refuses is left to the next check of the retention', () => {
@@ -84,7 +84,10 @@ it('a change of other topics deletes no offset, not even one without a topic id'
   commit(driver, 1, { topic: 'u' })
   txnCommit(driver, 2, { topic: 'u' })
   driver.step({ kind: 'metadata', topics: topicsNamed(['t']) })
-  expect(driver.log.slice(4)).toMatchObject([{ record: { key: { topic: 'u' }, value: null } }])
+  expect(driver.log.slice(4)).toMatchObject([
+    { record: { type: 'FormerOffset', key: { topic: 'u' } } },
+    { record: { key: { topic: 'u' }, value: null } },
+  ])
 })
 
 it('a new leader deletes the offsets of a former topic as soon as it hears of the new one', () => {

@@ -410,8 +410,8 @@ export class MemberDriver implements PartitionSource {
     cursor.readsFromBeginning = readsFromBeginning
     cursor.sinceOffset = metadata.since
     const storedOffset = typeof at === 'object' && 'offset' in at ? at.offset : -1
-    const startsAtEnd = from === 'latest' && storedOffset < 0 && start !== 'earliest'
-    cursor.startsNearEnd = from === 'latest' && storedOffset < 0
+    cursor.startsNearEnd = from === 'latest' && storedOffset < 0 && at !== 'beginning'
+    const startsAtEnd = cursor.startsNearEnd && start !== 'earliest'
     const shared = { all: this.#work.held, clock: this.#cluster.env.clock, fetchMore: this.#reader.fetchMore }
     this.#work.onPartitionAdded({ cursor, metadata, storedOffset, startsAtEnd, lost, ...shared })
   }
@@ -481,6 +481,8 @@ export class MemberDriver implements PartitionSource {
  */
 function chooseStartPosition(at: Effect<'start'>['at'], from: Position, wallMs: number): Position {
   if (typeof at === 'object' && 'offset' in at) return at
+  // `earliest` would pass deleted records.
+  if (at === 'beginning') return { offset: 0 }
   if (at === 'default' || from !== 'latest') return from
   return at === 'earliest' ? at : { timestamp: Math.max(0, Math.floor(wallMs - at.agoMs)) }
 }

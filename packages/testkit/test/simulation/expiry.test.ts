@@ -12,7 +12,6 @@ const log = { debug() {}, info() {}, warn() {}, error() {} }
 const config = {
   'log.retention.check.interval.ms': 1000,
   'log.cleaner.backoff.ms': 1000,
-  'offsets.retention.check.interval.ms': 1000,
   'offsets.topic.num.partitions': 1,
   'transaction.state.log.num.partitions': 1,
 }
@@ -203,43 +202,31 @@ it.each([
   }),
 )
 
-/** The group has handled `a`, and its offsets have expired. @param configs the topic's */
-function withExpiredGroup(configs, body) {
-  return withCluster(async (rig) => {
-    await rig.sim.createTopic('orders', { configs })
-    await rig.send({ value: 'a' })
-    await rig.consume()
-    await rig.send({ value: 'b' })
-    await rig.passDays(31)
-    expect(await rig.admin.listGroupOffsets('billing')).toEqual([])
-    expect(await rig.admin.listGroups()).toEqual([])
-    await rig.send({ value: 'c' })
-    await body(rig)
-  })
-}
+it('groups continue at their expired offsets, and stop at a gap until they are reset or deleted', () =>
+  withCluster(
+    async ({ sim, admin, send, consume, passDays }) => {
+      const start = (group, method = 'run') => consume({ from: 'latest' }, method, { group })
+      await sim.createTopic('orders', { configs: { 'retention.ms': '-1' } })
+      for (const group of ['billing', 'deleted']) await start(group)
+      await send({ value: 'a' })
+      for (const method of ['run', 'transform']) await start(method, method)
+      await send({ value: 'b' })
+      await admin.deleteRecords([{ ...ORDERS, before: 1 }])
+      await passDays(31)
+      // Offsets expire by a jump of the clocks only an hour later.
+      await sim.sleep(3_700_000)
+      expect(await admin.listGroups()).toEqual([])
 
-it.each([
-  ['run', 'earliest'],
-  ['transform', 'latest'],
-])('a %s from %s continues at its expired offset, and commits it again', (method, from) =>
-  withExpiredGroup({ 'retention.ms': '-1' }, async ({ sim, admin, consume }) => {
-    await sim.kill(1)
-    await sim.restart(1)
-    expect(await consume({ from }, method)).toEqual(['b', 'c'])
-    expect(await admin.listGroupOffsets('billing')).toMatchObject([{ offset: 3 }])
-  }),
-)
-
-it.each([
-  ['reset', (admin) => admin.alterGroupOffsets('billing', [{ ...ORDERS, offset: 2 }])],
-  ['deleted', (admin) => admin.deleteGroups(['billing'])],
-])('a group whose offsets have expired stops at a gap until it is %s', (_, remedy) =>
-  withExpiredGroup({}, async ({ admin, consume }) => {
-    expect(await consume()).toEqual([RESET])
-    await remedy(admin)
-    expect(await consume()).toEqual(['c'])
-  }),
-)
+      for (const method of ['run', 'transform']) expect(await start(method, method)).toEqual(['b'])
+      expect(await start('billing')).toEqual([RESET])
+      expect(await admin.listGroupOffsets('billing')).toMatchObject([{ offset: 0 }])
+      await admin.alterGroupOffsets('billing', [{ ...ORDERS, offset: 1 }])
+      expect(await start('billing')).toEqual(['b'])
+      await admin.deleteGroups(['deleted'])
+      expect(await start('deleted')).toEqual([])
+    },
+    { config: { 'offsets.topic.num.partitions': 1, 'transaction.state.log.num.partitions': 1, 'offsets.retention.check.interval.ms': 60_000 }, timeLimitMs: 2 * 3_600_000 },
+  ))
 
 it.each(['read_committed', 'read_uncommitted'])(
   'a %s group passes deleted markers, and deleted aborted records unless it reads them',
