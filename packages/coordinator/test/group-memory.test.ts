@@ -239,11 +239,9 @@ describe("a group's owner", () => {
       const driver = new GroupDriver()
       as(driver, SHOP, () => commit(driver, 1))
       as(driver, SHOP, () => remove(driver))
-      expect([ownerRecords(driver).at(-1), driver.core.store.size, driver.timerAtMonoMs]).toEqual([
-        null,
-        0,
-        null,
-      ])
+      expect([ownerRecords(driver).at(-1), driver.core.store.size]).toEqual([null, 0])
+      driver.ask('DeleteGroups', { groupsNames: ['g'] })
+      expect(driver.timerAtMonoMs).toBeNull()
     }
   })
 })

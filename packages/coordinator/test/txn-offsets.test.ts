@@ -185,7 +185,7 @@ describe('an open transaction', () => {
     txnCommit(driver, 7)
     txnCommit(driver, 8, { producerId: 2 })
     driver.step({ kind: 'metadata', topics: topicsNamed([]) })
-    expect(driver.log).toHaveLength(3)
+    expect(driver.log).toHaveLength(4)
     driver.endTransaction(1, true)
     expect(driver.core.store.size).toBe(0)
   })

@@ -137,7 +137,8 @@ export class StartOffsets {
     }
     const metadata = storedOffset >= 0 ? stored : {}
     partition.onStarted(storedOffset, metadata)
-    if (storedOffset >= 0 && committed?.isUncommitted === true && commit === 'processed') partition.onStartExpired()
+    if (storedOffset >= 0 && committed?.isUncommitted === true && commit === 'processed')
+      partition.onStartExpired()
     this.#outbox.emit({ kind: 'start', partition: toTopicPartition(partition), topicId, at, metadata })
   }
 }

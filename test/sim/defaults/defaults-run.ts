@@ -20,8 +20,8 @@ const LOOK_MS = 1000
 const WAIT_MS = 100_000
 /** The log cleaner looks for work every 15 s. */
 const CLEANER_MS = 16_000
-/** Offsets expire by a jump of all clocks only after an hour, at the next of the checks that run every ten minutes. */
-const OFFSET_EXPIRY_DELAY_MS = 71 * 60_000
+/** Settled time takes an hour for the first jump of all clocks, and another for the later ones. Offsets are checked every ten minutes. */
+const OFFSET_EXPIRY_DELAY_MS = 131 * 60_000
 /** A segment that was written while a clock was ahead may stay for two such periods, but not until that clock's date. */
 const EXPIRY_MS = RETENTION_MS + 2 * DAY_MS
 

@@ -237,7 +237,11 @@ export class FetchRead implements SliceRead {
     // separately, and might then reach a new leader whose log starts earlier.
     if (fetchOffset < logStartOffset) {
       const response = { ...this.#errorResponse(request, ErrorCode.OFFSET_OUT_OF_RANGE), logStartOffset }
-      const isHarmless = log.compaction.hasDeletedNoMessages(fetchOffset, logStartOffset, this.#isCommittedOnly)
+      const isHarmless = log.compaction.hasDeletedNoMessages(
+        fetchOffset,
+        logStartOffset,
+        this.#isCommittedOnly,
+      )
       return isHarmless ? { ...response, hasMissedNothing: true } : response
     }
     if (lastFetchedEpoch >= 0) {

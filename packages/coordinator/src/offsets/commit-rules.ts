@@ -23,7 +23,11 @@ export function validateCommitPartition(
 export function toCommittedOffset(
   { committedOffset, committedLeaderEpoch, committedMetadata }: CommitPartition,
   topic: TopicView,
-  { live, turn, request }: Pick<GroupContext, 'live' | 'turn'> & { readonly request: { readonly groupId: string } },
+  {
+    live,
+    turn,
+    request,
+  }: Pick<GroupContext, 'live' | 'turn'> & { readonly request: { readonly groupId: string } },
 ): CommittedOffset {
   return {
     offset: committedOffset,

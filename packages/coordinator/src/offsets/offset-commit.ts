@@ -132,7 +132,10 @@ function commitPartition(
   const key = { group: request.groupId, topic: topic.name, partition: partition.partitionIndex }
   const before = live.store.committedOffset(key.group, key.topic, key.partition)
   if (!memory.admitsOffset(before, partition)) return ErrorCode.INVALID_COMMIT_OFFSET_SIZE
-  const value = withRetention(toCommittedOffset(partition, topic, { live, turn, request }), request.retentionTimeMs)
+  const value = withRetention(
+    toCommittedOffset(partition, topic, { live, turn, request }),
+    request.retentionTimeMs,
+  )
   // Write even an unchanged offset if a transaction has one pending, because this commit must supersede it.
   const isNeedless =
     before !== undefined &&
@@ -150,7 +153,13 @@ function withRetention(value: CommittedOffset, retentionTimeMs: number): Committ
     value.commitTimestamp + retentionTimeMs,
     Number.MAX_SAFE_INTEGER,
   ) as TimestampMs
-  return { ...value, expireTimestamp, leaderEpoch: NO_LEADER_EPOCH, topicId: ZERO_UUID, firstPartitionCount: 0 }
+  return {
+    ...value,
+    expireTimestamp,
+    leaderEpoch: NO_LEADER_EPOCH,
+    topicId: ZERO_UUID,
+    firstPartitionCount: 0,
+  }
 }
 
 function isRedundantCommit(before: CommittedOffset, value: CommittedOffset, retentionMs: number): boolean {

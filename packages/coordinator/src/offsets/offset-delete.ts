@@ -23,7 +23,8 @@ export function handleOffsetDelete(
   const reject = (nextTurn: CoordinatorStep, errorCode: ErrorCode) =>
     nextTurn.respond(requestId, { errorCode, topics: [] })
   const former = live.store.former.ofGroup(groupId)
-  if (stored?.share || ((stored ?? former) === undefined && isEmpty)) return reject(turn, ErrorCode.GROUP_ID_NOT_FOUND)
+  if (stored?.share || ((stored ?? former) === undefined && isEmpty))
+    return reject(turn, ErrorCode.GROUP_ID_NOT_FOUND)
   if (!isEmpty && group.protocolType !== 'consumer') return reject(turn, ErrorCode.NON_EMPTY_GROUP)
   const subscribed = isEmpty ? new Set<string>() : group.subscribedTopics()
   const validatePartition = (topic: string, partition: number): ErrorCode => {
@@ -47,7 +48,10 @@ export function handleOffsetDelete(
       const formerOffset = former?.get(name)?.get(partitionIndex)
       if (formerOffset !== undefined && !seen.has(formerOffset)) {
         seen.add(formerOffset)
-        isUnfinished ||= !tombstones.setFormerOffset({ group: groupId, topic: name, partition: partitionIndex }, null)
+        isUnfinished ||= !tombstones.setFormerOffset(
+          { group: groupId, topic: name, partition: partitionIndex },
+          null,
+        )
       }
       const offset =
         stored?.offsets.get(name)?.get(partitionIndex) ??

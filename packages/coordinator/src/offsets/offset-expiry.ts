@@ -79,10 +79,13 @@ export class OffsetExpiry {
   #dropFormerOffsets({ now }: CoordinatorStep, tombstones: Tombstones): boolean {
     const { store, config, memory } = this.#live
     if (store.former.bytes === 0) return true
-    const keptSinceMs = config.keepsExpiredOffsets ? -Infinity : (now.settledMs ?? now.wallMs) - config.offsetsRetentionMs
-    return store.former
-      .listObsolete((groupId) => store.get(groupId), memory.formerBytesMax(), keptSinceMs)
-      .every((key) => tombstones.setFormerOffset(key, null))
+    const keptSinceMs = config.keepsExpiredOffsets
+      ? -Infinity
+      : (now.settledMs ?? now.wallMs) - config.offsetsRetentionMs
+    const storedGroup = (groupId: string) => store.get(groupId)
+    for (const key of store.former.listObsolete(storedGroup, memory.formerBytesMax(), keptSinceMs))
+      if (!tombstones.setFormerOffset(key, null)) return false
+    return true
   }
 
   /** @returns true once the scan has covered all groups */

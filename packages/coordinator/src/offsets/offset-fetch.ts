@@ -120,7 +120,8 @@ function fetchTopicOffsets(
       answered.add(found)
     }
     if (isCurrent) return partitionResponse(partitionIndex, committed)
-    if (uncommitted !== undefined) return { ...partitionResponse(partitionIndex, uncommitted), isUncommitted: true }
+    if (uncommitted !== undefined)
+      return { ...partitionResponse(partitionIndex, uncommitted), isUncommitted: true }
     return partitionResponse(
       partitionIndex,
       restored?.offsets.find(({ partition }) => partition === partitionIndex),

@@ -45,7 +45,12 @@ export class Tombstones {
   /** Records that the group has read a deleted topic, so that it needs all records of the next topic of that name. */
   markTopicDeleted(group: string, topic: string, wallMs: number): void {
     const start = { offset: 0 as Offset, leaderEpoch: NO_LEADER_EPOCH, metadata: '' }
-    const value = { ...start, commitTimestamp: wallMs as TimestampMs, topicId: ZERO_UUID, firstPartitionCount: 0 }
+    const value = {
+      ...start,
+      commitTimestamp: wallMs as TimestampMs,
+      topicId: ZERO_UUID,
+      firstPartitionCount: 0,
+    }
     this.setFormerOffset({ group, topic, partition: 0 }, value)
   }
 

@@ -15,7 +15,8 @@ export class Normalizer {
   #normalValue(key: string, value: unknown): unknown {
     if (isBytes(value)) return Buffer.from(value.data).toString('latin1')
     // Tagged fields of our own, which are not sent while they have their default.
-    if ((key === 'shareStarts' && value === null) || (key === 'isUncommitted' && value === false)) return undefined
+    if ((key === 'shareStarts' && value === null) || (key === 'isUncommitted' && value === false))
+      return undefined
     // Only whether there is one: the words are anybody's own.
     if (key === 'errorMessage') return value === null ? null : 'text'
     if ((key === 'memberId' || key === 'leader') && typeof value === 'string' && GIVEN_OUT.test(value)) {

@@ -54,7 +54,11 @@ const COMPACTED_AT = 'compacted-at-ms'
 const NEXT_HORIZON = 'next-delete-horizon-ms'
 const DROPPED_TOMBSTONES_END = 'dropped-tombstones-end-offset'
 const DELETED_KEYS_END = 'deleted-keys-end-offset'
-const DELETED_TAIL = ['deleted-tail-start-offset', 'deleted-markers-start-offset', 'deleted-tail-end-offset'] as const
+const DELETED_TAIL = [
+  'deleted-tail-start-offset',
+  'deleted-markers-start-offset',
+  'deleted-tail-end-offset',
+] as const
 const SEGMENT_BYTES = 'segment-bytes'
 
 const FORMAT: MirroredFormat = { fieldCount: 2, isEntryKept: false }
@@ -81,7 +85,9 @@ export function readCompactionState(disk: Disk, directory: string): CompactionSt
   const sizes = [...numbers].filter(([name]) => name.startsWith(SEGMENT_BYTES))
   const [startOffset, markersStartOffset, endOffset] = DELETED_TAIL.map((name) => numbers.get(name))
   return {
-    ...(endOffset !== undefined && { deletedTail: { startOffset, markersStartOffset, endOffset } as DeletedTail }),
+    ...(endOffset !== undefined && {
+      deletedTail: { startOffset, markersStartOffset, endOffset } as DeletedTail,
+    }),
     ...(sizes.length > 0 && { segmentSizes: new Map(sizes) }),
     compactedAt: (numbers.get(COMPACTED_AT) ?? NO_TIMESTAMP) as TimestampMs,
     nextHorizon: (numbers.get(NEXT_HORIZON) ?? NO_TIMESTAMP) as TimestampMs,
@@ -126,11 +132,21 @@ export class CompactionHistory {
   }
 
   serialize(): Buffer {
-    const { compactedAt, droppedTombstonesEnd, nextHorizon, deletedTail: tail, segmentSizes = [] } = this.#state
+    const {
+      compactedAt,
+      droppedTombstonesEnd,
+      nextHorizon,
+      deletedTail: tail,
+      segmentSizes = [],
+    } = this.#state
     const entries: [string, number][] = [[DROPPED_TOMBSTONES_END, droppedTombstonesEnd]]
     if (this.deletedKeysEnd < droppedTombstonesEnd) entries.push([DELETED_KEYS_END, this.deletedKeysEnd])
     if (tail !== undefined)
-      entries.push([DELETED_TAIL[0], tail.startOffset], [DELETED_TAIL[1], tail.markersStartOffset], [DELETED_TAIL[2], tail.endOffset])
+      entries.push(
+        [DELETED_TAIL[0], tail.startOffset],
+        [DELETED_TAIL[1], tail.markersStartOffset],
+        [DELETED_TAIL[2], tail.endOffset],
+      )
     if (compactedAt >= 0) entries.push([COMPACTED_AT, compactedAt])
     if (nextHorizon >= 0) entries.push([NEXT_HORIZON, nextHorizon])
     return formatMirroredCheckpoint(
@@ -191,7 +207,12 @@ export class CompactionHistory {
   }
 
   onLogReset(): void {
-    this.#update({ ...NEVER_COMPACTED, segmentSizes: undefined, deletedKeysEnd: undefined, deletedTail: undefined })
+    this.#update({
+      ...NEVER_COMPACTED,
+      segmentSizes: undefined,
+      deletedKeysEnd: undefined,
+      deletedTail: undefined,
+    })
   }
 
   /** Caps `droppedTombstonesEnd` at the log end offset, so that it doesn't cover records that the new leader appends. */
@@ -216,7 +237,10 @@ export class CompactionHistory {
     // The local `droppedTombstonesEnd` may come from an earlier leader and exceed the log end offset. Lowering it is safe: the
     // follower can't have missed a tombstone at offsets that it has not fetched yet.
     if (log.isEmpty || isBehind)
-      this.#update({ droppedTombstonesEnd: leaderDroppedEnd, deletedKeysEnd: leaderDeletedKeysEnd < leaderDroppedEnd ? leaderDeletedKeysEnd : undefined })
+      this.#update({
+        droppedTombstonesEnd: leaderDroppedEnd,
+        deletedKeysEnd: leaderDeletedKeysEnd < leaderDroppedEnd ? leaderDeletedKeysEnd : undefined,
+      })
     else if (localDroppedEnd > log.endOffset) this.#update({ droppedTombstonesEnd: log.endOffset })
     return true
   }

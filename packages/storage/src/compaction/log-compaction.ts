@@ -119,13 +119,20 @@ export class LogCompaction {
    */
   tryFollowLeader(leaderDroppedEnd: Offset, leaderDeletedKeysEnd?: Offset): boolean {
     const { logStartOffset, logEndOffset: endOffset } = this.#components.log
-    return this.#components.compactions.tryFollowLeader(leaderDroppedEnd, { isEmpty: logStartOffset === endOffset, endOffset }, leaderDeletedKeysEnd)
+    return this.#components.compactions.tryFollowLeader(
+      leaderDroppedEnd,
+      { isEmpty: logStartOffset === endOffset, endOffset },
+      leaderDeletedKeysEnd,
+    )
   }
 
   /** Whether the offsets from `offset` to the log start offset are known to have held nothing that a consumer gets. */
   hasDeletedNoMessages(offset: Offset, logStartOffset: Offset, isCommittedOnly: boolean): boolean {
     const tail = this.#components.compactions.deletedTail
-    return tail?.endOffset === logStartOffset && offset >= (isCommittedOnly ? tail.startOffset : tail.markersStartOffset)
+    return (
+      tail?.endOffset === logStartOffset &&
+      offset >= (isCommittedOnly ? tail.startOffset : tail.markersStartOffset)
+    )
   }
 
   /** Whether compaction may have rewritten this log's batches, so that they can differ between replicas. */

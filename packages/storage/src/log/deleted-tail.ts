@@ -22,7 +22,7 @@ export function findDeletedTail(
   const pool = new BufferPool({ maxPooledBytes: 2 ** 20 })
   const limits = { endOffset: segments.active.writtenEndOffset, maxBytes: 1, atLeastOneBatch: true, pool }
   let [startOffset, markersStartOffset] = [endOffset, endOffset]
-  for (let bytes = 0; startOffset > logStartOffset && bytes < SEARCH_BYTES_MAX; ) {
+  for (let bytes = 0; startOffset > logStartOffset && bytes < SEARCH_BYTES_MAX;) {
     const offset = (startOffset - 1) as Offset
     const read = reader.read({ ...limits, offset }, range)
     if (read.kind !== 'ok' || read.records.length === 0) break

@@ -3,6 +3,7 @@ import { Admin, string, topic } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 import { expect, it } from 'vitest'
+import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { simulate, type SimulateOptions } from '../../src/index.ts'
 
 const DAY_MS = 86_400_000
@@ -202,7 +203,7 @@ it.each([
   }),
 )
 
-it('groups continue at their expired offsets, and stop at a gap until they are reset or deleted', () =>
+volumeTest('groups continue at their expired offsets, and stop at a gap until they are reset or deleted', () =>
   withCluster(
     async ({ sim, admin, send, consume, passDays }) => {
       const start = (group, method = 'run') => consume({ from: 'latest' }, method, { group })
@@ -213,8 +214,8 @@ it('groups continue at their expired offsets, and stop at a gap until they are r
       await send({ value: 'b' })
       await admin.deleteRecords([{ ...ORDERS, before: 1 }])
       await passDays(31)
-      // Offsets expire by a jump of the clocks only an hour later.
-      await sim.sleep(3_700_000)
+      // Settled time takes an hour for the first jump of the clock, and another for the later ones.
+      await sim.sleep(7_300_000)
       expect(await admin.listGroups()).toEqual([])
 
       for (const method of ['run', 'transform']) expect(await start(method, method)).toEqual(['b'])
@@ -225,7 +226,14 @@ it('groups continue at their expired offsets, and stop at a gap until they are r
       await admin.deleteGroups(['deleted'])
       expect(await start('deleted')).toEqual([])
     },
-    { config: { 'offsets.topic.num.partitions': 1, 'transaction.state.log.num.partitions': 1, 'offsets.retention.check.interval.ms': 60_000 }, timeLimitMs: 2 * 3_600_000 },
+    {
+      config: {
+        'offsets.topic.num.partitions': 1,
+        'transaction.state.log.num.partitions': 1,
+        'offsets.retention.check.interval.ms': 60_000,
+      },
+      timeLimitMs: 3 * 3_600_000,
+    },
   ))
 
 it.each(['read_committed', 'read_uncommitted'])(
@@ -248,7 +256,9 @@ it.each(['read_committed', 'read_uncommitted'])(
       await sim.kill(1)
       await sim.restart(1)
       await send({ value: 'b' })
-      expect(await consume({}, 'run', { isolationLevel })).toEqual([isolationLevel === 'read_committed' ? 'b' : RESET])
+      expect(await consume({}, 'run', { isolationLevel })).toEqual([
+        isolationLevel === 'read_committed' ? 'b' : RESET,
+      ])
       expect(await consume({}, 'run', { isolationLevel, group: 'behind' })).toEqual([
         expect.stringContaining('has no offset 0'),
       ])
@@ -299,7 +309,7 @@ it('a reader that misses a tombstone fails, and a new reader is not affected', (
     { config: { ...config, 'offsets.retention.minutes': 100 * 1440 } },
   ))
 
-it.each([1, 2])('a dropped transaction marker is not a missed tombstone, on broker %i', (broker) =>
+sampledTests(1, [1, 2])('a dropped transaction marker is not a missed tombstone, on broker %i', (broker) =>
   withCluster(
     async ({ sim, admin, client, consume, passDays }) => {
       const configs = {
