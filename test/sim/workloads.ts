@@ -185,8 +185,8 @@ const TABLE = {
     about: 'servers and clients without any option, one fault at a time, and weeks without readers',
     // In 15, two brokers start late, and the workers stop for weeks. In 18, the readers do, the power fails, and a disk is lost.
     known: [15, 18],
-    // 7 has a weekend without readers, and 30 a paused queue and a full disk.
-    more: [7, 30],
+    // 7 has a weekend without readers, and 30 a paused queue and a full disk. In 4, the readers' offsets expire.
+    more: [4, 7, 30],
     load: async () => ({
       drawPlan: (await import('./defaults/defaults-plan.ts')).drawDefaultsPlan,
       run: (await import('./defaults/defaults-run.ts')).runDefaultsSeed,

@@ -95,6 +95,19 @@ export class DefaultCluster extends SimCluster {
     this.checkRetention()
   }
 
+  /**
+   * Restarts the nodes without their clock checkpoints, so that offsets expire by the new date. To wait two hours for settled time
+   * would take minutes of CPU time.
+   */
+  settleTime(): void {
+    for (const node of this.nodes) node.kill()
+    for (const node of this.nodes) {
+      const { disk } = node.machine
+      for (const path of disk.files()) if (path.includes('/clock-checkpoint')) disk.deleteAtRest(path)
+      node.start()
+    }
+  }
+
   /** Starts the brokers' next retention check now. To wait five minutes for each one would take most of a run's CPU time. */
   checkRetention(): void {
     for (const [{ machine }, pending] of this.#retentionTimers) {

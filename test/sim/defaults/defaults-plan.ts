@@ -100,7 +100,7 @@ function drawAbsence(rng: Rng, seed: number): Absence {
     manner: pick(rng, ['close', 'kill', 'pause'] as const),
     daysBefore: pick(rng, [0, 6.75]),
     days: pick(rng, ABSENCES_IN_DAYS),
-    // These runs are expensive, so only one in four is.
+    // In the other runs, every tombstone must stay until the readers are back.
     outlastsOffsets: seed % 4 === 0,
   }
 }

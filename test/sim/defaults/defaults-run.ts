@@ -20,8 +20,6 @@ const LOOK_MS = 1000
 const WAIT_MS = 100_000
 /** The log cleaner looks for work every 15 s. */
 const CLEANER_MS = 16_000
-/** Settled time takes an hour for the first jump of all clocks, and another for the later ones. Offsets are checked every ten minutes. */
-const OFFSET_EXPIRY_DELAY_MS = 131 * 60_000
 /** A segment that was written while a clock was ahead may stay for two such periods, but not until that clock's date. */
 const EXPIRY_MS = RETENTION_MS + 2 * DAY_MS
 
@@ -192,8 +190,10 @@ class DefaultsRun {
     cluster.world.runFor(WAIT_MS)
     this.#ledger.haveTombstonesExpired = true
     cluster.fastForward(31 * DAY_MS)
-    cluster.world.runFor(OFFSET_EXPIRY_DELAY_MS)
-    for (const { program } of this.#readers) this.#operator.verifyNoOffsets(program.name)
+    cluster.settleTime()
+    this.#await('cluster-heals', () => (cluster.isHealthy ? null : 'a node or a replica has not caught up'))
+    for (const { program } of this.#readers)
+      this.#await('offsets-expire', () => this.#operator.findOffsets(program.name))
   }
 
   /** Waits until the last fault has left no trace, and checks everything. */

@@ -69,9 +69,9 @@ export class Operator {
     ledger.compareUsers('record-stays', 'the compacted topic', users)
   }
 
-  verifyNoOffsets(group: string): void {
-    if (this.#perform(() => this.#admin.listGroupOffsets(group)).length > 0)
-      this.#ledger.violate('offsets-expire', `${group} still has offsets`)
+  /** @returns null if the group has no offsets */
+  findOffsets(group: string): string | null {
+    return this.#perform(() => this.#admin.listGroupOffsets(group)).length > 0 ? `${group} has offsets` : null
   }
 
   /** @returns a record that is still stored, apart from dead letters and the compacted topic; null if there is none */

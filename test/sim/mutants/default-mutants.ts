@@ -71,6 +71,19 @@ export const defaultMutants: readonly Mutant[] = [
     ],
   },
   {
+    id: 'expired-group-starts-afresh',
+    trap: 0,
+    foundBy: 'defaults seed 4',
+    title: 'A group whose offsets have expired starts as a new one',
+    edits: [
+      {
+        file: 'packages/coordinator/src/coordinator-config.ts',
+        find: "values['offsets.retention.minutes'] === OFFSETS_RETENTION_MINUTES",
+        replace: 'false',
+      },
+    ],
+  },
+  {
     id: 'waiting-jobs-expire',
     trap: 0,
     foundBy: 'defaults seed 15',

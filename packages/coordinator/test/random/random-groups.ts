@@ -182,7 +182,7 @@ export class RandomGroups {
       0,
       'what is left of owners',
     )
-    driver.ask('DeleteGroups', { groupsNames: [...GROUPS] })
+    driver.send('DeleteGroups', { groupsNames: [...GROUPS] })
     requireSame(driver.core.store.former.bytes, 0, 'bytes of former offsets')
     requireSame(driver.timerAtMonoMs, null, 'the last timer')
   }

@@ -203,38 +203,41 @@ it.each([
   }),
 )
 
-volumeTest('groups continue at their expired offsets, and stop at a gap until they are reset or deleted', () =>
-  withCluster(
-    async ({ sim, admin, send, consume, passDays }) => {
-      const start = (group, method = 'run') => consume({ from: 'latest' }, method, { group })
-      await sim.createTopic('orders', { configs: { 'retention.ms': '-1' } })
-      for (const group of ['billing', 'deleted']) await start(group)
-      await send({ value: 'a' })
-      for (const method of ['run', 'transform']) await start(method, method)
-      await send({ value: 'b' })
-      await admin.deleteRecords([{ ...ORDERS, before: 1 }])
-      await passDays(31)
-      // Settled time takes an hour for the first jump of the clock, and another for the later ones.
-      await sim.sleep(7_300_000)
-      expect(await admin.listGroups()).toEqual([])
+volumeTest(
+  'groups continue at their expired offsets, and stop at a gap until they are reset or deleted',
+  () =>
+    withCluster(
+      async ({ sim, admin, send, consume, passDays }) => {
+        const start = (group, method = 'run') => consume({ from: 'latest' }, method, { group })
+        await sim.createTopic('orders', { configs: { 'retention.ms': '-1' } })
+        for (const group of ['billing', 'deleted']) await start(group)
+        await send({ value: 'a' })
+        for (const method of ['run', 'transform']) await start(method, method)
+        await send({ value: 'b' })
+        await admin.deleteRecords([{ ...ORDERS, before: 1 }])
+        await passDays(31)
+        // Settled time takes an hour for the first jump of the clock, and another for the later ones.
+        await sim.sleep(7_300_000)
+        expect(await admin.listGroups()).toEqual([])
 
-      for (const method of ['run', 'transform']) expect(await start(method, method)).toEqual(['b'])
-      expect(await start('billing')).toEqual([RESET])
-      expect(await admin.listGroupOffsets('billing')).toMatchObject([{ offset: 0 }])
-      await admin.alterGroupOffsets('billing', [{ ...ORDERS, offset: 1 }])
-      expect(await start('billing')).toEqual(['b'])
-      await admin.deleteGroups(['deleted'])
-      expect(await start('deleted')).toEqual([])
-    },
-    {
-      config: {
-        'offsets.topic.num.partitions': 1,
-        'transaction.state.log.num.partitions': 1,
-        'offsets.retention.check.interval.ms': 60_000,
+        for (const method of ['run', 'transform']) expect(await start(method, method)).toEqual(['b'])
+        expect(await start('billing')).toEqual([RESET])
+        expect(await admin.listGroupOffsets('billing')).toMatchObject([{ offset: 0 }])
+        await admin.alterGroupOffsets('billing', [{ ...ORDERS, offset: 1 }])
+        expect(await start('billing')).toEqual(['b'])
+        await admin.deleteGroups(['deleted'])
+        expect(await start('deleted')).toEqual([])
       },
-      timeLimitMs: 3 * 3_600_000,
-    },
-  ))
+      {
+        config: {
+          'offsets.topic.num.partitions': 1,
+          'transaction.state.log.num.partitions': 1,
+          'offsets.retention.check.interval.ms': 60_000,
+        },
+        timeLimitMs: 3 * 3_600_000,
+      },
+    ),
+)
 
 it.each(['read_committed', 'read_uncommitted'])(
   'a %s group passes deleted markers, and deleted aborted records unless it reads them',
