@@ -155,7 +155,7 @@ class DefaultsRun {
     }
   }
 
-  #playAbsence({ kind, manner, daysBefore, days }: Absence): void {
+  #playAbsence({ kind, manner, daysBefore, days, outlastsOffsets }: Absence): void {
     const cluster = this.#cluster
     const absent = {
       'stop-readers': this.#readers,
@@ -177,10 +177,23 @@ class DefaultsRun {
       cluster.fastForward(count * DAY_MS)
       this.#operator.verifyRecords()
     }
+    if (kind === 'stop-readers' && outlastsOffsets) this.#expireOffsets()
     cluster.world.runFor(CLEANER_MS)
     cluster.checkRetention()
     if (kind === 'pause-queue') this.#operator.setQueuePaused(false)
     else for (const application of absent) application.start()
+  }
+
+  #expireOffsets(): void {
+    const cluster = this.#cluster
+    // The retention begins when the members' sessions have ended.
+    cluster.world.runFor(WAIT_MS)
+    this.#ledger.haveTombstonesExpired = true
+    cluster.fastForward(31 * DAY_MS)
+    cluster.settleTime()
+    this.#await('cluster-heals', () => (cluster.isHealthy ? null : 'a node or a replica has not caught up'))
+    for (const { program } of this.#readers)
+      this.#await('offsets-expire', () => this.#operator.findOffsets(program.name))
   }
 
   /** Waits until the last fault has left no trace, and checks everything. */
