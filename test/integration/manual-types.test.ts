@@ -1,4 +1,4 @@
-/** All TypeScript in the manual compiles, strictly, against the declarations that users install. */
+/** All TypeScript in the manual compiles, with and without `strict`, against the declarations that users install. */
 import { expect, it } from 'vitest'
 import { checkManual } from '../manual/type-errors.ts'
 import { root } from '../rig/broker-process.ts'

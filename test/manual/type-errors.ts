@@ -27,8 +27,6 @@ const compilerOptions = {
   lib: ['es2024', 'esnext.disposable'],
   module: 'nodenext',
   types: ['node'],
-  strict: true,
-  noUncheckedIndexedAccess: true,
   // packed.test.ts checks the declarations themselves.
   skipLibCheck: true,
   noEmit: true,
@@ -47,7 +45,7 @@ export function checkManual(
     copyFileSync(join(import.meta.dirname, 'application.ts'), join(folder, 'application.ts'))
     const samples = samplesOf(checkout, exports, exportsOf(join(folder, 'application.ts')))
     for (const { file, code } of samples) writeFileSync(join(folder, file), code)
-    return { samples, errors: compile(folder, samples) }
+    return { samples, errors: [true, false].flatMap((strict) => compile(folder, samples, strict)) }
   } finally {
     rmSync(folder, { recursive: true })
   }
@@ -67,16 +65,17 @@ function exportsOf(file: string): string[] {
   return staticExports.flatMap(({ entries }) => entries.flatMap(({ exportName }) => exportName.name ?? []))
 }
 
-function compile(folder: string, samples: readonly Sample[]): CompileError[] {
+function compile(folder: string, samples: readonly Sample[], strict: boolean): CompileError[] {
   const pages = new Map(samples.map(({ file, page }) => [file, page]))
   const files = [...pages.keys()]
-  writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions, files }))
+  const options = { ...compilerOptions, strict, noUncheckedIndexedAccess: strict }
+  writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions: options, files }))
   const { status, stdout } = tsc(['-p', '.', '--checkers', '1'], folder)
   const errors = Array.from(
     stdout.matchAll(/^(\S+)\((\d+),\d+\): error (.*(?:\n .*)*)/gm),
     ([, file, line, message]) => ({
       place: `${pages.get(file!) ?? file}:${line}`,
-      message: message!,
+      message: strict ? message! : `without strict: ${message}`,
     }),
   )
   if (status !== 0 && errors.length === 0) throw new Error(`tsc has failed: ${stdout}`)

@@ -11,7 +11,7 @@ type EveryTopic = Topic<never, never, unknown, unknown, never>
  * A topic's name. The compiler infers `Probe` only if the argument is a name; otherwise it stays `never`. The probe is a topic, so
  * that a mock which takes names and typed topics covers it. Utility types, where `Probe` is `unknown`, see only typed topics.
  */
-export type TopicName<Probe> = [Probe] extends [{}]
+export type TopicName<Probe> = [Probe] extends [object]
   ? string | (EveryTopic & { readonly charAt: Probe })
   : never
 

@@ -127,11 +127,9 @@ export class Outbox {
   async schedule(sql: Sql, topic: AnyTopic, record: RawRecord, options: Timing): Promise<ScheduleResult> {
     requireConnection(sql)
     const target = requireTarget(topic)
-    const { env, warnings } = this.#cluster
+    const { env } = this.#cluster
     const nowMs = env.clock.wallMs()
-    const timing = resolveTiming(options, nowMs, (text) =>
-      warnings.warn(`schedule:cron:${options.cron}`, text),
-    )
+    const timing = resolveTiming(options, nowMs)
     // Generated ids begin with the time, because the scheduler's state file inserts ascending keys fastest.
     const id = options.id ?? `${Math.floor(nowMs).toString(36)}-${randomUuid(env.entropy)}`
     await this.#encode(topic, record, (_, encoded) =>

@@ -137,7 +137,7 @@ export class SchemaRegistry {
     options?: RegistryJsonOptions,
   ): Serde<SchemaOutput<Schema>, SchemaInput<Schema>>
   /** Creates a serde from a JSON Schema: an object, its text, or the output of `millrace schema types`. @throws ConfigError */
-  json<T = unknown, Standard = undefined>(
+  json<T = unknown, Standard = unknown>(
     schema: JsonSchemaDocument<T> | { readonly '~standard': Standard } | object | string,
     options?: RegistryJsonOptions,
     ...skip: SkipOverloadIf<Standard, object>

@@ -180,7 +180,7 @@ export class Stream<Key, Value> {
   }
 
   /** Aggregates each key's records in tumbling, hopping, session or calendar windows. */
-  aggregate<Sum, Window = undefined, Initial = undefined>(
+  aggregate<Sum, Window = undefined, Initial = unknown>(
     name: string,
     options: StreamAggregateOptions<StreamRecord<Key, Value>, Sum> & {
       readonly window?: Window
@@ -189,7 +189,7 @@ export class Stream<Key, Value> {
     ...skip: SkipOverloadIf<[Window, Initial], [undefined, object]>
   ): Stream<Key, WindowResult<Sum>>
   /** Without a window, replaces each record's value by the running total of its key. `run.query(name, key)` reads the latest. */
-  aggregate<Sum, Window = undefined>(
+  aggregate<Sum, Window = unknown>(
     name: string,
     options: TotalOptions<StreamRecord<Key, Value>, Sum> & { readonly window?: Window },
     ...skip: SkipOverloadIf<Window, object>

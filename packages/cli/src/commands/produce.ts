@@ -38,6 +38,11 @@ export default defineCommand<Options>({
     if (options.file === undefined && process.stdin.isTTY) {
       output.info('type one record per line; Ctrl-D ends')
     }
+    if (
+      (options.csv ?? options.lines ?? options.keySeparator) === undefined &&
+      /\.[ct]sv$/i.test(options.file ?? '')
+    )
+      output.info('each line becomes a record, the header too; --csv stores each row as an object')
     const { sendUntilInterrupted, withProducer } = await import('../connection/producer-session.ts')
     let bar = new ProgressBar('checking', output.format === 'text')
     const printing = (method: 'info' | 'warn') => (remark: string) => {
@@ -98,8 +103,10 @@ function configure(command: Command): void {
     )
     .option(
       '--json',
-      'each line is an object with value, key, headers, partition, timestamp, as consume prints it',
+      'each JSON object is a record with value, key, headers, partition, timestamp, as consume prints it',
     )
+    .option('--json-values', 'the input is JSON objects, indented or not, and each one is a value')
+    .option('--lines', 'each line is a value, even if it is only a part of a JSON text')
     .option('--json-array', 'the input is a JSON array, and each element is a value')
     .option('--csv', "the input is CSV; each row becomes an object, with the types of the topic's schema")
     .option('--headers <key=value>', 'header of every record; repeatable', collectKeyValue)
@@ -117,11 +124,18 @@ function configure(command: Command): void {
 }
 
 function checkFormatOptions(options: Options): void {
-  const { json, jsonArray, csv, keySeparator, encoding } = options
-  const format =
-    csv === true ? '--csv' : json === true ? '--json' : jsonArray === true ? '--json-array' : null
-  if (csv === true && (json ?? jsonArray) === true) throw usageError('--csv excludes --json and --json-array')
-  if (format !== null && keySeparator !== undefined) {
+  const { json, jsonArray, jsonValues, csv, lines, keySeparator, encoding } = options
+  // With --json, an array's elements are records.
+  const formats = {
+    '--csv': csv,
+    '--json': json,
+    '--json-array': json ? undefined : jsonArray,
+    '--json-values': jsonValues,
+    '--lines': lines,
+  }
+  const [format, second] = Object.entries(formats).flatMap(([flag, isGiven]) => (isGiven ? flag : []))
+  if (second !== undefined) throw usageError(`${format} and ${second} exclude each other`)
+  if (format !== undefined && !lines && keySeparator !== undefined) {
     throw usageError(
       `${format} and --key-separator exclude each other`,
       format === '--json'
@@ -130,11 +144,12 @@ function checkFormatOptions(options: Options): void {
     )
   }
   if (keySeparator === '') throw usageError('--key-separator must not be empty')
-  const stray = givenCsvFlags(options).find((flag) => flag !== '--key-column' || format !== '--json-array')
+  const hasFields = format === '--json-array' || format === '--json-values'
+  const stray = givenCsvFlags(options).find((flag) => flag !== '--key-column' || !hasFields)
   if (stray !== undefined && csv !== true) throw usageError(`${stray} is for CSV`, 'Add --csv.')
-  if (encoding === BINARY && (isSchemaRequested(options) || (csv ?? jsonArray) === true))
+  if (encoding === BINARY && (isSchemaRequested(options) || (csv ?? jsonArray ?? jsonValues) === true))
     throw usageError(
       '--encoding binary stores lines as they are',
-      'Leave it out to read CSV or an array, or to encode with a schema.',
+      'Leave it out to read CSV or JSON values, or to encode with a schema.',
     )
 }

@@ -1,13 +1,12 @@
 /** Converts dates and times, as people and spreadsheets write them, to ISO 8601. Pure. */
 import { parseDateTime } from '../records/date-time.ts'
-import { CellError, type GuessListener } from './cell-error.ts'
+import { AmbiguousCellError, CellError } from './cell-error.ts'
 import { choiceHint, type DateOrder } from './csv-options.ts'
 
 export interface DateStyle {
   /** The order of dates with the year last, by their separator. It is missing if neither the file nor an option tells it. */
-  readonly dateOrders: ReadonlyMap<string, { readonly order: DateOrder; readonly isGuess: boolean }>
+  readonly dateOrders: ReadonlyMap<string, DateOrder>
   readonly twoDigitYearStart: number | null
-  readonly onGuess?: GuessListener
 }
 
 /** How dates with the year last are written, as far as their cells show it. */
@@ -106,7 +105,7 @@ function readDateTime(cell: string, style: DateStyle): DateTime {
 
 function splitDate(
   cell: string,
-  { dateOrders, onGuess }: DateStyle,
+  { dateOrders }: DateStyle,
 ): { length: number; year: string; month: number; day: number; order?: DateOrder } {
   const iso = YEAR_FIRST.exec(cell)
   if (iso !== null) {
@@ -115,16 +114,11 @@ function splitDate(
   }
   const [text, first, separator, second, year] = YEAR_LAST.exec(cell) ?? []
   if (text !== undefined) {
-    const [known, proven] = [dateOrders.get(separator!), provenOrder(Number(first), Number(second))]
-    const isSymmetric = Number(first) === Number(second)
-    // Dates with points have the day first wherever they are in use.
-    const order = known?.order ?? proven ?? (separator === '.' || isSymmetric ? 'dmy' : null)
-    if (order === null) throw new CellError('can have the day or the month first', ORDER_HINT)
-    if (known?.isGuess === true && proven === null && !isSymmetric)
-      onGuess?.(
-        `is read with the ${order === 'dmy' ? 'day' : 'month'} first, but no date of the same format proves that`,
-        ORDER_HINT,
-      )
+    const order =
+      dateOrders.get(separator!) ??
+      provenOrder(Number(first), Number(second)) ??
+      (Number(first) === Number(second) ? 'dmy' : null)
+    if (order === null) throw new AmbiguousCellError('can have the day or the month first', ORDER_HINT)
     const [day, month] = order === 'dmy' ? [first, second] : [second, first]
     return { length: text.length, year: year!, month: Number(month), day: Number(day), order }
   }

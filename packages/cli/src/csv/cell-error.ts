@@ -11,8 +11,8 @@ export class CellError extends Error {
   }
 }
 
-/** Is told that a cell has two readings, and that the file does not prove the one that is stored. */
-export type GuessListener = (problem: string, hint: (column: string) => string) => void
+/** A cell has two readings, and neither the file nor an option tells which one is meant. */
+export class AmbiguousCellError extends CellError {}
 
 const QUOTED_CHARACTERS_MAX = 60
 

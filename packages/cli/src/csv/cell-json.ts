@@ -2,11 +2,10 @@
 import type { ValueShape } from '@millrace/schemas/tools'
 import { compactJson, isJson } from '../records/json-text.ts'
 import { type DateStyle, readDate, readTime, readTimestamp } from './cell-date.ts'
-import { CellError } from './cell-error.ts'
+import { AmbiguousCellError, CellError } from './cell-error.ts'
 import {
   type DecimalSeparator,
   isShortenedInteger,
-  isUnsafeInteger,
   looksLikeList,
   readNumber,
   withoutExponent,
@@ -18,13 +17,10 @@ import { TEXT_MARK } from './exported-cell.ts'
 export interface CellStyle extends DateStyle {
   /** The type for fields that the schema leaves open. With `exported`, each cell shows its own type. */
   readonly type: ColumnType | 'exported'
-  readonly isTypeInferred: boolean
   /** Null if neither the file nor an option tells the separator. */
   readonly decimalSeparator: DecimalSeparator | null
   /** If `decimalSeparator` is null, a cell such as 1.234 is a fraction if it has this separator, and otherwise an error. */
   readonly likelySeparator: DecimalSeparator | null
-  /** Whether the reading of a cell such as 1.234 is a guess. */
-  readonly isSeparatorGuess: boolean
   /** Whether nothing shows that a cell such as 1,3 is a fraction and not a list. */
   readonly mayHaveLists: boolean
   readonly isExported: boolean
@@ -40,8 +36,6 @@ const TRUE = /^(?:true|t|yes|y|on|1|wahr|ja|vrai|oui|verdadero)$/i
 const FALSE = /^(?:false|f|no|n|off|0|falsch|nein|faux|non|falso)$/i
 const CELL_HINT = (column: string): string =>
   `Correct the cell. If such text means "no value", name it with --null. ${formatOption('--ignore-column', column)} leaves the column out.`
-const INFERRED_HINT = (column: string): string =>
-  `The type comes from the first rows. Add ${formatOption('--column-type', `${column}=string`)}, or use --file, which reads all rows first.`
 const SEPARATOR_HINT = choiceHint('--decimal-separator', ['.', ','])
 const LIST_HINT = (column: string): string =>
   `Add ${formatOption('--column-type', `${column}=string`)} to store text, or ${formatOption('--column-type', `${column}=number`)} for numbers.`
@@ -88,7 +82,7 @@ function convert(cell: string, shape: ValueShape, style: CellStyle): string {
       return toExactNumber(text, shape.kind, style)
     case 'float': {
       const [, sign, name] = /^(?:\+|(-))?(nan|inf(?:inity)?)$/i.exec(text) ?? []
-      if (name === undefined) return toNumber(text, style, true)
+      if (name === undefined) return toNumber(text, style)
       return /nan/i.test(name) ? '"NaN"' : `"${sign ?? ''}Infinity"`
     }
     case 'date':
@@ -113,20 +107,16 @@ function convertUntyped(cell: string, style: CellStyle): string {
     case 'exported':
       if (/^(?:true|false)$/i.test(text)) return text.toLowerCase()
       if (/^[[{]/.test(text)) return toJsonCell(text, '{"a":1}')
-      return isNumber(text) ? toNumber(text, style, false) : JSON.stringify(cell)
+      return isNumber(text) ? toNumber(text, style) : JSON.stringify(cell)
     case 'json':
       return toJsonCell(text, '{"a":1}')
     case 'number': {
-      const number = toNumber(text, style, !style.isTypeInferred)
-      if (!style.isTypeInferred) return number
-      if (isUnsafeInteger(number)) throw new CellError('is too long for a column of numbers', INFERRED_HINT)
+      const number = toNumber(text, style)
       if (style.mayHaveLists && number.includes('.') && looksLikeList(text))
-        style.onGuess?.(`is read as the number ${number}, but may be a list`, LIST_HINT)
+        throw new AmbiguousCellError(`can be the number ${number} or a list`, LIST_HINT)
       return number
     }
     case 'boolean':
-      if (style.isTypeInferred && !/^(?:true|false)$/i.test(text))
-        throw new CellError('is not true or false', INFERRED_HINT)
       return convert(cell, { kind: 'boolean' }, style)
     case 'string':
       return JSON.stringify(cell)
@@ -153,7 +143,7 @@ function convertUnion(cell: string, branches: readonly ValueShape[], style: Cell
     try {
       return convert(cell, branch, style)
     } catch (error) {
-      if (!(error instanceof CellError)) throw error
+      if (!(error instanceof CellError) || error instanceof AmbiguousCellError) throw error
       failure ??= error
     }
   }
@@ -167,32 +157,25 @@ function isNumber(text: string): boolean {
   return (readNumber(text, '.', false) ?? readNumber(text, ',', false)) !== null
 }
 
-function toNumber(text: string, style: CellStyle, isDeclared: boolean): string {
-  const { decimalSeparator: separator } = style
-  const number = readNumber(text, separator ?? '.', isDeclared)
-  if (number !== null && separator !== null && !style.isSeparatorGuess) return number
-  const other = readNumber(text, separator === ',' ? '.' : ',', isDeclared)
-  if (number === null && other === null)
-    throw new CellError('is not a number', isDeclared ? CELL_HINT : INFERRED_HINT)
-  if (number === null && separator !== null) {
+function toNumber(text: string, { decimalSeparator: separator, likelySeparator: likely }: CellStyle): string {
+  const number = readNumber(text, separator ?? '.', true)
+  if (number !== null && separator !== null) return number
+  const other = readNumber(text, separator === ',' ? '.' : ',', true)
+  if (number === null && other === null) throw new CellError('is not a number', CELL_HINT)
+  if (separator !== null) {
     throw new CellError(
       `is not a number with the decimal separator "${separator}", which the other numbers have`,
       'Write all numbers in the same way, or name their separator with --decimal-separator.',
     )
   }
   if (number === null || other === null || number === other) return (number ?? other)!
-  const likely =
-    style.likelySeparator !== null && text.includes(style.likelySeparator) ? style.likelySeparator : null
-  if ((separator ?? likely) === null) throw new CellError(`can mean ${number} or ${other}`, SEPARATOR_HINT)
-  const [chosen, rejected] = separator === null && likely === ',' ? [other, number] : [number, other]
-  if (style.isSeparatorGuess)
-    style.onGuess?.(`is read as ${chosen}, but can also mean ${rejected}`, SEPARATOR_HINT)
-  return chosen
+  if (likely !== null && text.includes(likely)) return likely === '.' ? number : other
+  throw new AmbiguousCellError(`can mean ${number} or ${other}`, SEPARATOR_HINT)
 }
 
 function toExactNumber(text: string, kind: 'integer' | 'decimal', style: CellStyle): string {
   if (isShortenedInteger(text)) throw new CellError(SHORTENED_PROBLEM, SHORTENED_HINT)
-  const number = withoutExponent(toNumber(text, style, true))
+  const number = withoutExponent(toNumber(text, style))
   if (kind === 'decimal') return `"${number}"`
   const integer = number.replace(/\.0+$/, '')
   if (!integer.includes('.')) return integer

@@ -41,6 +41,8 @@ export class ColumnProfile {
   decimalSeparator: DecimalSeparator | null = null
   /** Whether a cell proves `decimalSeparator`, and can't be a list. */
   provesFractions = false
+  /** Whether a cell such as 1.234 needs the decimal separator to be read. */
+  needsSeparator = false
   /** The formats of the dates with the year last, by their separator. */
   readonly dateFormats = new Map<string, DateFormat>()
 
@@ -62,6 +64,7 @@ export class ColumnProfile {
         this.#hasBothSeparators ||= separator !== (this.decimalSeparator ??= separator)
         this.provesFractions ||= !looksLikeList(cell)
       } else if (withPoint !== withComma) {
+        this.needsSeparator = true
         if (cell.endsWith('0')) this.#separatorBeforeZero ??= cell.includes('.') ? '.' : ','
       } else {
         this.#hasSmallInteger ||= cell.length <= 3 && cell !== '0'
@@ -78,6 +81,10 @@ export class ColumnProfile {
       this.firstText ??= { line, cell }
       if (mayBeNumber) this.#addDate(cell)
     }
+  }
+
+  get isEmpty(): boolean {
+    return this.numbers + this.texts + this.#booleans === 0
   }
 
   /** The one type that keeps the meaning of all cells. */

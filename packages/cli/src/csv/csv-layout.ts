@@ -21,14 +21,7 @@ export interface CsvLayout extends CsvDialect {
   /** The first row above the header that has text. */
   readonly title: CsvRow | null
   /** Set if the header was chosen only for being first, because the rows below it are text too. */
-  readonly guess: HeaderGuess | null
-}
-
-interface HeaderGuess {
-  /** What speaks against the header. */
-  readonly doubt: string | null
-  /** The line that is the header if the first one is a title. */
-  readonly nextLine: number
+  readonly headerHint: string | null
 }
 
 interface Candidate {
@@ -95,14 +88,14 @@ export function detectLayout(
       headerLine: 0,
       firstLine,
       title: null,
-      guess: null,
+      headerHint: null,
     }
   const isFirst = options.headerLine !== undefined || isExportedHeader(rows[0]!.cells)
   const { line, cells } = isFirst ? rows[0]! : findHeader(table, isFieldName)
   const title = line === rows[0]!.line ? null : rows[0]!
   const names = cells.map((name) => name.trim())
-  const guess = isFirst || title !== null || names.some(isFieldName) ? null : guessOf(rows)
-  return { ...dialect, names, headerLine: line, firstLine: line, title, guess }
+  const headerHint = isFirst || title !== null || names.some(isFieldName) ? null : checkTextHeader(rows)
+  return { ...dialect, names, headerLine: line, firstLine: line, title, headerHint }
 }
 
 /** Returns the first lines of the text. */
@@ -189,21 +182,30 @@ function findHeader({ rows, width }: Candidate, isFieldName: (name: string) => b
   )
 }
 
-/** @returns null if a column of numbers or dates shows that the first row is not data */
-function guessOf([header, ...rows]: readonly CsvRow[]): HeaderGuess | null {
-  const [names, next] = [header!.cells, rows[0]]
+/**
+ * @returns how to name another header; null if a column of numbers or dates shows that the first row is not data
+ * @throws CliError if other rows speak against the first one
+ */
+function checkTextHeader([header, ...rows]: readonly CsvRow[]): string | null {
+  const [{ line: headerLine, cells: names }, next] = [header!, rows[0]]
   if (next === undefined || next.cells.some((cell) => kindOf(cell) !== 'text')) return null
-  const guess = { doubt: null, nextLine: next.line }
-  if (names.some((name) => COMMON_NAME.test(name))) return guess
+  const hint = `If it is a record, add --columns, and if it is a title, --header-line ${next.line}.`
+  const doubtError = (doubt: string): CliError =>
+    badLineError(
+      headerLine,
+      `may not be the header: ${doubt}`,
+      `${hint} Otherwise add --header-line ${headerLine}.`,
+    )
+  if (names.some((name) => COMMON_NAME.test(name))) return hint
   if (next.cells.some((cell) => COMMON_NAME.test(cell)))
-    return { ...guess, doubt: `line ${next.line} looks more like one` }
+    throw doubtError(`line ${next.line} looks more like one`)
   for (const { line, cells } of rows) {
     const repeated = cells.filter((cell, index) => isFilled(cell) && cell === names[index])
     // A row that repeats all names comes from joining files.
     if (repeated.length > 0 && repeated.length < names.filter(isFilled).length)
-      return { ...guess, doubt: `line ${line} also has ${quoteCell(repeated[0]!)} in the same column` }
+      throw doubtError(`line ${line} also has ${quoteCell(repeated[0]!)} in the same column`)
   }
-  return guess
+  return hint
 }
 
 /** Whether a row looks like the header, although the rows above it have too many cells to be a title for certain. */

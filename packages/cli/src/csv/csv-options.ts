@@ -40,7 +40,7 @@ function csvOptions(): Option[] {
   return [
     option(
       '--key-column <name>',
-      'the column, or field of --json-array, that is the key; repeatable',
+      'the column, or field of --json-values or --json-array, that is the key; repeatable',
     ).argParser(collect),
     option(
       '--key-text <source>',

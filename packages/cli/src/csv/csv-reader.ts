@@ -1,6 +1,6 @@
 /**
- * Reads CSV as records. A file's types and conventions come from all of its rows, and a stream's from its first rows. Memory
- * does not grow with the input.
+ * Reads CSV as records. A file's types and conventions come from all of its rows. A stream's come from its rows so far, and it
+ * fails if later rows contradict them. Memory does not grow with the input.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { CliError } from '../program/cli-error.ts'
@@ -22,9 +22,8 @@ import { TableProfile } from './table-profile.ts'
 interface Table {
   readonly layout: CsvLayout
   readonly mapping: ColumnMapping
-  /** The profile of the first rows. */
-  readonly headProfile: TableProfile
-  readonly batches: AsyncIterable<Iterable<CsvRow>>
+  /** The first batch is the head of the text. An invalid row fails after the batch with the rows before it. */
+  readonly batches: AsyncIterable<readonly CsvRow[]>
 }
 
 const HEAD_BYTES = 1024 * 1024
@@ -56,15 +55,13 @@ export class CsvReader {
     const table = await this.#openTable(open(), false)
     if (table === null) return
     const profile = new TableProfile(table.layout, table.mapping, this.#options)
-    const styles = table.headProfile.styles()
-    // Later rows may prove what the first ones leave open, so only the pass that stores the records reports on their cells.
-    const converter = this.#createConverter(table, styles, IGNORED_NOTICES)
+    let styles: CellStyle[] | undefined
     let failure: CliError | null = null
-    for await (const batch of table.batches) {
-      for (const row of batch) {
-        profile.add(row)
-        failure ??= failureOf(() => checkRecordSize(converter.convert(row), row.line))
-      }
+    for await (const rows of table.batches) {
+      for (const row of rows) profile.add(row)
+      // Later rows may prove what the first ones leave open, so only the pass that stores the records reports on their cells.
+      const records = this.#convert(rows, table, (styles ??= profile.styles()), IGNORED_NOTICES)
+      failure ??= failureOf(() => Array.from(records))
     }
     profile.requirePlausible()
     this.#fileProfile = profile
@@ -80,30 +77,37 @@ export class CsvReader {
   async *read(blocks: AsyncIterable<Buffer>, isLive: boolean): AsyncGenerator<Iterable<LineRecord>> {
     const table = await this.#openTable(blocks, isLive)
     if (table === null) return this.#notices.warn('empty', 'the input has no rows')
-    const profile = this.#fileProfile ?? table.headProfile
-    profile.requirePlausible()
-    const styles = profile.styles()
-    const { types, warnings } = profile.describe(styles)
-    const shown = [...types.slice(0, TYPES_SHOWN_MAX), ...(types.length > TYPES_SHOWN_MAX ? ['…'] : [])]
-    if (types.length > 0) this.#notices.info('types', `columns: ${shown.join(', ')}`)
-    this.#reportGuess(table.layout)
-    for (const warning of warnings) this.#notices.warn(warning, warning)
-    const converter = this.#createConverter(table, styles, this.#notices)
-    function* convert(rows: Iterable<CsvRow>): Generator<LineRecord> {
-      for (const row of rows) yield checkRecordSize(converter.convert(row), row.line)
+    const profile = this.#fileProfile ?? new TableProfile(table.layout, table.mapping, this.#options)
+    let styles: CellStyle[] | undefined
+    for await (const rows of table.batches) {
+      const isFirst = styles === undefined
+      if (this.#fileProfile === null) {
+        for (const row of rows) profile.add(row)
+        profile.requirePlausible()
+        profile.requireUnchanged((styles = profile.styles()))
+      }
+      styles ??= profile.styles()
+      if (isFirst) this.#reportColumns(table.layout, profile.describe(styles))
+      yield this.#convert(rows, table, styles, this.#notices)
     }
-    for await (const batch of table.batches) yield convert(batch)
   }
 
-  #createConverter({ mapping }: Table, styles: readonly CellStyle[], notices: Notices): RowConverter {
-    return new RowConverter({
+  *#convert(
+    rows: readonly CsvRow[],
+    { mapping }: Table,
+    styles: readonly CellStyle[],
+    notices: Notices,
+  ): Generator<LineRecord> {
+    const { null: nullText, keyText } = this.#options
+    const converter = new RowConverter({
       mapping,
       styles,
       encoders: this.#encoders,
-      nullText: this.#options.null,
-      keyText: this.#options.keyText,
+      nullText,
+      keyText,
       notices,
     })
+    for (const row of rows) yield checkRecordSize(converter.convert(row), row.line)
   }
 
   async #openTable(blocks: AsyncIterable<Buffer>, isLive: boolean): Promise<Table | null> {
@@ -127,27 +131,29 @@ export class CsvReader {
     const mapping = new ColumnMapping(layout, options, this.#encoders)
     const text = skipLines(head, layout.firstLine - 1)
     this.#reportLayout(layout, mapping, text)
-    const headProfile = new TableProfile(layout, mapping, options)
-    // The pass over all rows meets the same problem again, after the rows before it.
-    failureOf(() => {
-      for (const row of new DataRows(layout, options, IGNORED_NOTICES).read(text)) headProfile.add(row)
-    })
-    const rows = new DataRows(layout, options, this.#notices)
-    async function* batches(): AsyncGenerator<Iterable<CsvRow>> {
-      yield rows.read(text)
-      for await (const block of rest) yield rows.read(block)
-      yield rows.read(null)
+    const data = new DataRows(layout, options, this.#notices)
+    function* batchOf(block: Buffer | null): Generator<CsvRow[]> {
+      const rows: CsvRow[] = []
+      const failure = failureOf(() => {
+        for (const row of data.read(block)) rows.push(row)
+      })
+      yield rows
+      if (failure !== null) throw failure
     }
-    return { layout, mapping, headProfile, batches: batches() }
+    async function* batches(): AsyncGenerator<CsvRow[]> {
+      yield* batchOf(text)
+      for await (const block of rest) yield* batchOf(block)
+      yield* batchOf(null)
+    }
+    return { layout, mapping, batches: batches() }
   }
 
-  #reportGuess({ guess, headerLine }: CsvLayout): void {
-    if (guess === null) return
-    const { doubt, nextLine } = guess
-    this.#notices[doubt === null ? 'info' : 'warn'](
-      'header',
-      `line ${headerLine} is taken as the header${doubt === null ? '' : `, but ${doubt}`}; if it is a record, add --columns, and if it is a title, --header-line ${nextLine}`,
-    )
+  #reportColumns(layout: CsvLayout, { types, warnings }: ReturnType<TableProfile['describe']>): void {
+    const shown = [...types.slice(0, TYPES_SHOWN_MAX), ...(types.length > TYPES_SHOWN_MAX ? ['…'] : [])]
+    if (types.length > 0) this.#notices.info('types', `columns: ${shown.join(', ')}`)
+    if (layout.headerHint !== null)
+      this.#notices.info('header', `line ${layout.headerLine} is taken as the header. ${layout.headerHint}`)
+    for (const warning of warnings) this.#notices.warn(warning, warning)
   }
 
   #reportLayout(layout: CsvLayout, mapping: ColumnMapping, text: Buffer): void {

@@ -11,7 +11,6 @@ import { isExportedHeader } from './exported-cell.ts'
 
 const TOTAL_LABEL =
   /^(?:(?:grand |sub-?)?totals?|sum|summe|gesamt(?:summe|ergebnis)?|totale|totaal|somme|suma|итого|合计|合計)\s?:?$/i
-const COMPARED_LINES_MAX = 20
 
 export class DataRows {
   readonly #layout: CsvLayout
@@ -21,7 +20,7 @@ export class DataRows {
   /** The number of columns up to the last one with a name. */
   readonly #namedWidth: number
   readonly #detectsTotals: boolean
-  #detectsStrayQuotes: boolean
+  readonly #detectsStrayQuotes: boolean
   /** A row that is not a record if it turns out to be the last one. */
   #held: CsvRow | null = null
 
@@ -41,7 +40,7 @@ export class DataRows {
     const { ranges = [], hasLastRow = false } = this.#options.skipLines ?? {}
     for (const row of block === null ? this.#parser.end() : this.#parser.push(block)) {
       const { line, cells } = row
-      if (this.#detectsStrayQuotes) this.#warnOfStrayQuote(row)
+      if (this.#detectsStrayQuotes) this.#requireNoStrayQuote(row)
       if (line === this.#layout.headerLine || !cells.some(isFilled) || this.#isRepeatedHeader(row)) continue
       if (ranges.some(([first, last]) => line >= first && line <= last)) continue
       if (this.#held !== null) yield this.#checkWidth(this.#held)
@@ -54,17 +53,19 @@ export class DataRows {
   }
 
   /** In text without quoting, a quote at the start of a cell and one at the end of a later cell join the rows between them. */
-  #warnOfStrayQuote({ line, cells }: CsvRow): void {
+  #requireNoStrayQuote({ line, cells }: CsvRow): void {
     const { delimiter, names, rowWidth } = this.#layout
-    const index = cells.findIndex((cell) => cell.includes('\n') || cell.includes('\r'))
+    const index = cells.findIndex(hasLineBreak)
     if (index < 0) return
-    const text = cells.join(delimiter)
-    if (!looksLikeRows(text, delimiter, [names.length, rowWidth])) return
-    this.#detectsStrayQuotes = false
+    const text = cells
+      .map((cell) => (hasLineBreak(cell) ? cell : cell.replaceAll(delimiter, '')))
+      .join(delimiter)
+    if (!isTable(text, delimiter, [names.length, rowWidth])) return
     const column = line === this.#layout.headerLine || !names[index] ? index + 1 : quoteCell(names[index])
-    this.#notices.warn(
-      'stray quote',
-      `line ${line} has a quote in column ${column} that makes one row of the lines up to ${line + countLineBreaks(text)}, although they look like several. Add --quoting none if quotes are ordinary characters in this file, or else --quoting double.`,
+    throw badLineError(
+      line,
+      `has a quote in column ${column}, so the lines up to ${line + countLineBreaks(text)} can be one row or several`,
+      'Add --quoting none if quotes are ordinary characters in this file, or else --quoting double.',
     )
   }
 
@@ -112,22 +113,27 @@ function quoteHint({ line, cells }: CsvRow): string {
   return ` A quote continues this row to line ${lastLine}; if it is an ordinary character, add --quoting none.`
 }
 
-/** Whether most of the first lines of the text have a row's number of cells, and are not sentences or addresses. */
-function looksLikeRows(text: string, delimiter: string, widths: readonly number[]): boolean {
-  const lines = text
-    .split(/[\r\n]+/, COMPARED_LINES_MAX)
-    .map((line) => line.split(delimiter, Math.max(...widths) + 1))
-  const [first = []] = lines
-  const isRow = (cells: readonly string[]): boolean =>
-    widths.includes(cells.length) &&
-    // In prose, a space or a line break follows a comma. A number or date below another one still shows a row.
-    (delimiter === '\t' ||
-      !(cells.some((cell) => cell.startsWith(' ')) || cells.at(-1) === '') ||
-      cells.some(
-        (cell, at) =>
-          kindOf(cell.trim()) !== 'text' && kindOf(cell.trim()) === kindOf(first[at]?.trim() ?? ''),
-      ))
-  return lines.filter(isRow).length > lines.length / 2
+function hasLineBreak(cell: string): boolean {
+  return cell.includes('\n') || cell.includes('\r')
+}
+
+/** Whether each line of the text has a row's number of cells, and those after the first are not all sentences or addresses. */
+function isTable(text: string, delimiter: string, widths: readonly number[]): boolean {
+  let firstKinds: string[] | undefined
+  let hasRow = false
+  for (const [line] of text.matchAll(/[^\r\n]+/g)) {
+    const cells = line.split(delimiter, Math.max(...widths) + 1)
+    if (!widths.includes(cells.length)) {
+      if (isFilled(line)) return false
+      continue
+    }
+    const kinds = cells.map((cell) => kindOf(cell.trim()))
+    // In prose, a space follows a comma. A number or date below another one still shows a row.
+    const isProse = delimiter !== '\t' && cells.slice(1).some((cell) => cell.startsWith(' '))
+    if (firstKinds === undefined) firstKinds = kinds
+    else hasRow ||= !isProse || kinds.some((kind, at) => kind !== 'text' && kind === firstKinds![at])
+  }
+  return hasRow
 }
 
 /** A row of totals has a label, and otherwise no words. */

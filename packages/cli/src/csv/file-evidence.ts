@@ -2,7 +2,7 @@
  * Decides the decimal separator and the date order of a column from what the cells of a file prove. Pure.
  *
  * An option counts first, then the column's own cells, and then the cells of the same format in other columns, if they agree.
- * Cells of another format allow only a guess, which is reported for a cell that has two readings.
+ * A convention counts last, and only if nothing in the file speaks against it.
  */
 import type { DateFormat, DateStyle } from './cell-date.ts'
 import type { CellStyle } from './cell-json.ts'
@@ -10,10 +10,7 @@ import type { DecimalSeparator } from './cell-number.ts'
 import type { ColumnProfile } from './column-profile.ts'
 import type { DateOrder } from './csv-options.ts'
 
-type NumberStyle = Pick<
-  CellStyle,
-  'decimalSeparator' | 'likelySeparator' | 'isSeparatorGuess' | 'mayHaveLists'
->
+type NumberStyle = Pick<CellStyle, 'decimalSeparator' | 'likelySeparator' | 'mayHaveLists'>
 
 /** The decimal separator that spreadsheets write with a delimiter. */
 const USUAL_SEPARATORS: ReadonlyMap<string, DecimalSeparator> = new Map([
@@ -46,26 +43,23 @@ export class FileEvidence {
     return own !== null && expected !== null && own !== expected
   }
 
-  numberStyle(profile: ColumnProfile, given: DecimalSeparator | null): NumberStyle {
-    const own = given ?? profile.decimalSeparator
+  /** @param isExported whether the numbers are as `consume` prints them, and so have no thousands separators */
+  numberStyle(profile: ColumnProfile, given: DecimalSeparator | null, isExported: boolean): NumberStyle {
     const shared = unanimous(this.#separators)
     // Files with decimal commas rarely have commas between their cells. In such a file, 1.234 is a fraction, unless another column
     // has a cell such as "38,40". That may also be a list, so it leaves 1.234 in doubt.
-    const likelySeparator = this.#usual === '.' ? (shared ?? '.') : null
-    const isUsual = (likelySeparator ?? shared) === this.#usual
+    const likely = this.#usual === '.' ? (shared ?? '.') : null
+    const isClear =
+      this.#provesGroups ||
+      ((likely ?? shared) === this.#usual && (isExported || profile.groupSeparator !== this.#usual))
     return {
-      decimalSeparator: own ?? (likelySeparator === ',' ? null : shared),
-      likelySeparator,
-      isSeparatorGuess:
-        own === null &&
-        !this.#provesGroups &&
-        (!isUsual || profile.groupSeparator === (likelySeparator ?? shared)),
+      decimalSeparator: given ?? profile.decimalSeparator ?? (isClear && likely !== ',' ? shared : null),
+      likelySeparator: isClear ? likely : null,
       mayHaveLists: given === null && this.#usual !== ',' && !profile.provesFractions,
     }
   }
 
   dateOrders({ dateFormats }: ColumnProfile, given: DateOrder | null): DateStyle['dateOrders'] {
-    const ofAnyFormat = agreedOrder([...dateFormats.values()]) ?? agreedOrder(this.#dateFormats)
     const hasMonthFirst = this.#dateFormats.some(({ order }) => order === 'mdy')
     return new Map(
       DATE_SEPARATORS.flatMap((separator) => {
@@ -73,10 +67,10 @@ export class FileEvidence {
         const similar = this.#dateFormats.filter(
           (other) => other.separator === separator && (own === undefined || isSameFormat(own, other)),
         )
-        const proven = given ?? own?.order ?? agreedOrder(similar)
         // Dates with points have the day first, which is in doubt only in a file that also has the other order.
-        const order = proven ?? (separator !== '.' ? ofAnyFormat : hasMonthFirst ? 'dmy' : null)
-        return order === null ? [] : [[separator, { order, isGuess: proven === null }] as const]
+        const usual = separator === '.' && !hasMonthFirst ? 'dmy' : null
+        const order = given ?? own?.order ?? unanimous(similar.map((format) => format.order)) ?? usual
+        return order === null ? [] : [[separator, order] as const]
       }),
     )
   }
@@ -84,10 +78,6 @@ export class FileEvidence {
 
 function isSameFormat(a: DateFormat, b: DateFormat): boolean {
   return a.yearDigits === b.yearDigits && (a.isPadded ?? b.isPadded) === (b.isPadded ?? a.isPadded)
-}
-
-function agreedOrder(formats: readonly DateFormat[]): DateOrder | null {
-  return unanimous(formats.flatMap(({ order }) => order ?? []))
 }
 
 function unanimous<Choice>(choices: readonly Choice[]): Choice | null {

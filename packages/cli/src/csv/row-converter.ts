@@ -1,5 +1,5 @@
 /** Turns the rows of a CSV file into records. Pure. */
-import { type Notices, warnOfUnknownField } from '../records/notices.ts'
+import type { Notices } from '../records/notices.ts'
 import { encodeFirstValid, type RecordEncoders } from '../records/record-encoding.ts'
 import {
   badLineError,
@@ -10,7 +10,7 @@ import {
 } from '../records/record-line.ts'
 import { compactJson, isJson } from '../records/json-text.ts'
 import { readTimestamp } from './cell-date.ts'
-import { CellError, type GuessListener, quoteCell } from './cell-error.ts'
+import { CellError, quoteCell } from './cell-error.ts'
 import { type CellStyle, cellToJson, SHORTENED_PROBLEM } from './cell-json.ts'
 import { isShortenedInteger, plainNumber } from './cell-number.ts'
 import type { ColumnMapping } from './column-mapping.ts'
@@ -41,7 +41,6 @@ export class RowConverter implements FieldSource {
   readonly #options: ConverterOptions
   /** The columns without a name that the schema has no field for. They must be empty. */
   readonly #unusedColumns: readonly number[]
-  readonly #styles: readonly CellStyle[]
   readonly #reportedKeys = new Set<number>()
   #row: CsvRow = { line: 0, cells: [] }
   #part: Part = 'value'
@@ -49,18 +48,6 @@ export class RowConverter implements FieldSource {
   constructor(options: ConverterOptions) {
     this.#options = options
     const { columns, key } = options.mapping
-    this.#styles = options.styles.map((style, index) => {
-      let isReported = false
-      const onGuess: GuessListener = (problem, hint) => {
-        if (isReported) return
-        isReported = true
-        options.notices.warn(
-          `guess ${index}`,
-          `${this.#lineWith(index)} ${problem}. ${hint(columns[index]!.name)}`,
-        )
-      }
-      return { ...style, onGuess }
-    })
     this.#unusedColumns = columns.flatMap(({ isNamed, isIgnored, shapes }, index) =>
       isNamed || isIgnored || shapes.length > 0 || key?.column === index ? [] : index,
     )
@@ -94,7 +81,7 @@ export class RowConverter implements FieldSource {
     const column = node.column!
     const cell = this.#cell(column)
     const { kind } = node.shape
-    const style = this.#styles[column]!
+    const style = this.#options.styles[column]!
     const isText =
       kind === 'string' ||
       kind === 'bytes' ||
@@ -166,22 +153,24 @@ export class RowConverter implements FieldSource {
     // An open field of a key is converted as an open field of the value is.
     if (kind === 'any' && (valueShape?.kind ?? kind) === kind) return null
     const json =
-      valueShape === null ? cell : cellToJson(this.#cell(column), valueShape, this.#styles[column]!)
+      valueShape === null ? cell : cellToJson(this.#cell(column), valueShape, this.#options.styles[column]!)
     if (/^(?:[[{]|null$)/.test(json)) return null
     const text =
       valueShape !== null && json.startsWith('"') ? (JSON.parse(json) as string) : plainNumber(json)
     if (text === cell) return null
     if (keyText === 'value') return { json, text }
     // Other producers may use a code such as 007 or 20241231 as the key, or a version such as 1.0.
-    const isKept = json === cell || /^\+?\d+$/.test(cell)
+    if (json === cell || /^\+?\d+$/.test(cell))
+      throw new CellError(
+        `can give the key ${quoteCell(cell)} or ${quoteCell(text)}`,
+        'Add --key-text cell for the first, or --key-text value for the second.',
+      )
     if (!this.#reportedKeys.has(column)) {
       this.#reportedKeys.add(column)
-      const outcome = isKept
-        ? `is the key as it is written, although it means ${quoteCell(text)}. Add --key-text value for that key, or else --key-text cell.`
-        : `gives the key ${quoteCell(text)}, as in the value; --key-text cell keeps it as it is written`
-      notices[isKept ? 'warn' : 'info'](`key ${column}`, `${this.#lineWith(column)} ${outcome}`)
+      const outcome = `gives the key ${quoteCell(text)}, as in the value; --key-text cell keeps it as it is written`
+      notices.info(`key ${column}`, `${this.#lineWith(column)} ${outcome}`)
     }
-    return isKept ? null : { json, text }
+    return { json, text }
   }
 
   #value(): LineRecord['value'] {
@@ -231,17 +220,16 @@ export class RowConverter implements FieldSource {
 
   #headers(column: number): NonNullable<LineRecord['headers']> {
     const cell = this.#cell(column)
-    if (isJson(cell))
-      return parseHeaders(JSON.parse(cell), cell, this.#row.line, (name, line) =>
-        warnOfUnknownField(this.#options.notices, name, line),
-      )
+    if (isJson(cell)) return parseHeaders(JSON.parse(cell), cell, this.#row.line)
     throw this.#locate(column, new CellError('is not JSON', 'Write headers as {"name":"value"}.'))
   }
 
   #timestamp(column: number): number {
     const cell = this.#cell(column)
     try {
-      const given = /^\d+$/.test(cell) ? Number(cell) : readTimestamp(cell, this.#styles[column]!, false)
+      const given = /^\d+$/.test(cell)
+        ? Number(cell)
+        : readTimestamp(cell, this.#options.styles[column]!, false)
       return parseTimestamp(given, this.#row.line)
     } catch (error) {
       throw this.#locate(column, error)

@@ -1,4 +1,5 @@
 /** Derives from the rows of a file how each column is read, and notices rows and cells that are probably not data. Pure. */
+import type { CliError } from '../program/cli-error.ts'
 import { badLineError } from '../records/record-line.ts'
 import { quoteCell } from './cell-error.ts'
 import { type CellStyle, SHORTENED_HINT, SHORTENED_PROBLEM } from './cell-json.ts'
@@ -33,6 +34,8 @@ export class TableProfile {
   /** The line of the first row, if that has no digit and no first cell, like a row of units. */
   #bareFirstLine: number | null = null
   readonly #footer = new FooterFinder()
+  /** What the cells so far were read with, by the option that would settle it. */
+  readonly #choices = new Map<string, string>()
 
   constructor(layout: CsvLayout, mapping: ColumnMapping, options: CsvOptions) {
     this.#options = options
@@ -71,15 +74,44 @@ export class TableProfile {
     )
     return this.#columns.map(({ column, profile, isInferred }) => {
       const isText = !isInferred || evidence.hasUnusualSeparator(profile, column.decimalSeparator)
+      const numbers = evidence.numberStyle(profile, column.decimalSeparator, this.#isExported)
       return {
         type: column.type ?? (this.#isExported ? 'exported' : isText ? 'string' : profile.type),
-        isTypeInferred: isInferred,
-        ...evidence.numberStyle(profile, column.decimalSeparator),
+        ...numbers,
+        mayHaveLists: isInferred && numbers.mayHaveLists,
         dateOrders: evidence.dateOrders(profile, column.dateOrder),
         twoDigitYearStart: this.#options.twoDigitYearStart ?? null,
         isExported: this.#isExported,
       }
     })
+  }
+
+  /**
+   * For a stream, whose earlier rows are stored already. Call it with the styles of each batch of rows.
+   * @throws CliError if the new rows show that the earlier ones should have been read differently
+   */
+  requireUnchanged(styles: readonly CellStyle[]): void {
+    for (const [index, { column, profile, isInferred }] of this.#columns.entries()) {
+      const { type, decimalSeparator, likelySeparator, dateOrders } = styles[index]!
+      const keep = (flag: string, choice: string | null | undefined, form = ''): void => {
+        const before = this.#choices.get(`${index}${flag}${form}`)
+        if (before !== undefined && before !== choice) throw this.#changeError(column, flag, before)
+        if (typeof choice === 'string') this.#choices.set(`${index}${flag}${form}`, choice)
+      }
+      if (isInferred && !profile.isEmpty) keep('--column-type', type)
+      if (profile.needsSeparator && (!isInferred || type !== 'string'))
+        keep('--decimal-separator', decimalSeparator ?? likelySeparator)
+      if (!isInferred)
+        for (const form of profile.dateFormats.keys()) keep('--date-order', dateOrders.get(form), form)
+    }
+  }
+
+  #changeError({ name }: Column, flag: string, before: string): CliError {
+    return badLineError(
+      this.#lastRow!.line,
+      `or one shortly before it contradicts ${formatOption(flag, `${name}=${before}`)}, with which the earlier rows were read`,
+      `Add ${flag} for this column, or use --file, which reads all rows first.`,
+    )
   }
 
   /** @throws CliError for a row of units, names or sums among the numbers, for notes below the table, and for ids that have lost digits */
@@ -134,8 +166,7 @@ export class TableProfile {
     const [types, warnings]: [string[], string[]] = [[], []]
     for (const [index, { column, profile, isInferred }] of this.#columns.entries()) {
       const { type } = styles[index]!
-      if (!isInferred || this.#isExported || (!column.isNamed && profile.numbers + profile.texts === 0))
-        continue
+      if (!isInferred || this.#isExported || (!column.isNamed && profile.isEmpty)) continue
       types.push(`${column.name} (${type})`)
       const { firstText } = profile
       const isCode = firstText !== null && /^[+0]\d+$/.test(firstText.cell)

@@ -1,4 +1,4 @@
-/** Turns an element of `produce --json-array` into a record. The element is the value, and its fields can be the key. */
+/** Turns a JSON value of `produce --json-array` or `--json-values` into a record. Its fields can be the key. */
 import { compactJson, jsonObjectEntries } from './json-text.ts'
 import { encodeFirstValid, encodeUserInput, type RecordEncoders } from './record-encoding.ts'
 import { badLineError, type LineParser, parseJsonLine, schemaErrorFactory } from './record-line.ts'

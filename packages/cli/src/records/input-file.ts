@@ -5,7 +5,6 @@ import type { Readable } from 'node:stream'
 import { crc32 } from 'node:zlib'
 import { platform } from '@millrace/base/node/platform'
 import { CliError } from '../program/cli-error.ts'
-import type { Notices } from './notices.ts'
 
 /** A file stream would block a thread while a pipe is idle, and Node can't exit before that read returns. */
 export function openInput(path: string, stats: Stats): Readable {
@@ -15,29 +14,26 @@ export function openInput(path: string, stats: Stats): Readable {
 
 export class InputFile {
   readonly #path: string
-  readonly #notices: Notices
+  readonly #size: number
   /** What the first complete pass has read. */
   #checked: { readonly bytes: number; readonly checksum: number } | null = null
 
-  constructor(path: string, notices: Notices) {
+  constructor(path: string, size: number) {
     this.#path = path
-    this.#notices = notices
+    this.#size = size
   }
 
-  /** Passes the chunks on. @throws CliError if they don't start with the bytes of the first complete pass */
-  async *verify(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  /** Passes the chunks on. @throws CliError if they are not the bytes of the first complete pass */
+  async *verify(chunks: AsyncIterable<Buffer>, size: number): AsyncGenerator<Buffer> {
     const checked = this.#checked
     const checkedBytes = checked?.bytes ?? Infinity
     let [bytes, checksum] = [0, 0]
     for await (const chunk of chunks) {
-      if (bytes < checkedBytes) checksum = crc32(chunk.subarray(0, checkedBytes - bytes), checksum)
+      // The last line of a file that is still growing may be incomplete.
+      if (size > this.#size) throw this.#changedError('changed')
+      checksum = crc32(chunk, checksum)
       bytes += chunk.length
       if (bytes >= checkedBytes && checksum !== checked?.checksum) throw this.#changedError('changed')
-      if (bytes > checkedBytes)
-        this.#notices.warn(
-          'growing',
-          `${this.#path} is still growing; its new lines are sent unchecked, and the last one may be incomplete`,
-        )
       yield chunk
     }
     if (checked === null) this.#checked = { bytes, checksum }

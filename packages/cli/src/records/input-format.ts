@@ -1,6 +1,7 @@
-/** Recognizes from its first bytes what kind of file `produce` was given. Pure. */
+/** Rejects input that `produce` would cut into meaningless lines: binary files, and JSON that is not one value per line. Pure. */
 import { CliError } from '../program/cli-error.ts'
-import { isJson } from './json-text.ts'
+import { JsonScanner } from './json-splitter.ts'
+import { badLineError } from './record-line.ts'
 
 const SAVE_AS_CSV = 'Save it as CSV in UTF-8, or unpack it, and add --csv.'
 const BINARY_FORMATS = [
@@ -11,7 +12,13 @@ const BINARY_FORMATS = [
   ['PAR1\x15', 'a Parquet file', 'Convert it to CSV or JSON lines.'],
 ] as const
 
-const SAMPLE_BYTES = 64 * 1024
+/** The start of an object or array. Log lines such as `[INFO] up` and `[12:00] up` start differently. */
+const JSON_START =
+  /^\s*(?:\{\s*(?:"|$|\/[/*]|\}\s*[,{])|\[\s*(?:[[{"]|$|\/[/*]|(?:-?[\d.]+|true|false|null)\s*(?:,|$)))/
+const [SPACE, OPEN_BRACKET, OPEN_BRACE] = Buffer.from(' [{')
+
+export const LAYOUT_HINT =
+  'Add --json-values to store each JSON object whole, --json-array to store each element of an array, or --lines to store each line as it is.'
 
 /** @throws CliError */
 export function requireText(head: Buffer): void {
@@ -20,26 +27,16 @@ export function requireText(head: Buffer): void {
   if (name !== undefined) throw new CliError('BAD_ENCODING', `the input is ${name}, not text`, hint)
 }
 
-/** Returns a hint for input that is read line by line, but looks like another format. */
-export function formatHint(head: Buffer, file: string | undefined): string | null {
-  const text = head.toString('utf8', 0, SAMPLE_BYTES).trim()
-  const lines = text.split(/[\r\n]+/, 21)
-  if (
-    /^\[\s*[{"\d[]/.test(text) &&
-    (lines.length === 1 ? /^\[\s*\{/.test(text) : /^\[\s*(?:$|\{)/.test(lines[0]!) && !isJson(lines[0]!))
-  )
-    return 'this looks like a JSON array, but each line becomes a record; --json-array stores each element'
-  if (/^[[{]/.test(text)) return null
-  const rows = lines.slice(0, 20).map((line) => line.replaceAll(/"[^"]*"/g, 'x'))
-  const isTable = (delimiter: string): boolean => {
-    const names = rows[0]!.split(delimiter)
-    const regular = rows.filter((row) => row.split(delimiter).length === names.length)
-    return (
-      names.length > 1 &&
-      names.every((name) => /^\D.{0,40}$/.test(name)) &&
-      regular.length > Math.max(1, rows.length / 2)
-    )
-  }
-  if (!/\.[ct]sv$/i.test(file ?? '') && ![',', ';', '\t'].some(isTable)) return null
-  return 'this looks like CSV, but each line becomes a record, the header too; --csv stores each row as an object'
+/** @throws CliError if the line has only the start of a JSON value, or more than one */
+export function requireWholeValue(line: Buffer, lineNumber: number): void {
+  const first = line.find((byte) => byte > SPACE!)
+  if (first !== OPEN_BRACE && first !== OPEN_BRACKET) return
+  const scanner = new JsonScanner()
+  const end = scanner.findEnd(line, line.indexOf(first!))
+  // A string can't continue in the next line, so a line that ends in one is not a part of a JSON text.
+  const isPart = end < 0 ? !scanner.isInString : /^\s*(?:,\s*$|,?\s*[[{])/.test(line.toString('latin1', end))
+  if (!isPart || !JSON_START.test(line.toString('latin1'))) return
+  const problem =
+    end < 0 ? 'starts a JSON value that does not end in that line' : 'has more than one JSON value'
+  throw badLineError(lineNumber, problem, LAYOUT_HINT)
 }

@@ -16,7 +16,3 @@ export function createNotices(info: (text: string) => void, warn: (text: string)
     }
   return { info: once(info), warn: once(warn) }
 }
-
-export function warnOfUnknownField(notices: Notices, name: string, lineNumber: number): void {
-  notices.warn(`field ${name}`, `line ${lineNumber}: unknown field ${JSON.stringify(name)} is ignored`)
-}

@@ -12,10 +12,11 @@ import type { CsvReader } from '../csv/csv-reader.ts'
 import { CliError } from '../program/cli-error.ts'
 import { createElementParser } from './array-element.ts'
 import { InputFile, openInput } from './input-file.ts'
-import { formatHint, requireText } from './input-format.ts'
-import { type ArrayElement, JsonArraySplitter } from './json-array.ts'
+import { LAYOUT_HINT, requireText, requireWholeValue } from './input-format.ts'
+import { JsonSplitter, type JsonValue } from './json-splitter.ts'
+import { isJson } from './json-text.ts'
 import { CARRIAGE_RETURN, readLineBatches, NEWLINE } from './line-reader.ts'
-import { createNotices, type Notices, warnOfUnknownField } from './notices.ts'
+import { createNotices, type Notices } from './notices.ts'
 import { NO_ENCODERS, schemaNameOf } from './record-encoding.ts'
 import {
   badLineError,
@@ -35,6 +36,8 @@ export interface InputOptions extends CsvOptions {
   readonly keySeparator?: string
   readonly json?: true
   readonly jsonArray?: true
+  readonly jsonValues?: true
+  readonly lines?: true
   readonly csv?: true
   readonly headers?: ReadonlyMap<string, string>
   readonly partition?: number
@@ -43,7 +46,6 @@ export interface InputOptions extends CsvOptions {
 
 /** The limit on an input line, well above any record that a broker accepts by default. */
 const LINE_BYTES_MAX = 128 * 1024 * 1024
-const PEEK_BYTES_MAX = 1024
 const LONG_INPUT_BYTES = 16 * 1024 * 1024
 const YOUNG_GENERATION_BYTES = 24 * 1024 * 1024
 
@@ -54,6 +56,8 @@ interface ReadState {
   lineNumber: number
   /** The encoding that the text was converted from; null if it is read as UTF-8. */
   convertedFrom: string | null
+  /** Set while the only line with text is an array of objects, which can be one record or several. */
+  onlyArrayLine?: number | null
 }
 
 export class RecordInput {
@@ -95,16 +99,16 @@ export class RecordInput {
       json = false,
       null: nullText = null,
       jsonArray,
+      jsonValues,
       keyColumn = [],
     } = this.#options
-    if (jsonArray === true && !json) return createElementParser(keyColumn, this.#encoders)
+    if ((jsonArray ?? jsonValues) === true && !json) return createElementParser(keyColumn, this.#encoders)
     return createLineParser({
       encoders: this.#encoders,
       ...(recoder === undefined ? {} : { recoder }),
       keySeparator,
       json,
       nullText,
-      onUnknownField: (name, lineNumber) => warnOfUnknownField(this.#notices, name, lineNumber),
       onUnencoded: (part, lineNumber) =>
         this.#notices.warn(
           `plain ${part}`,
@@ -163,21 +167,28 @@ export class RecordInput {
   }
 
   async *#readBatches(signal?: AbortSignal): AsyncGenerator<Batch> {
-    const { file, csv, json, jsonArray, keySeparator } = this.#options
+    const { file, csv, json, jsonArray, jsonValues } = this.#options
     const pass: ReadState = { lineNumber: 0, convertedFrom: null }
     try {
       if (csv === true) {
         const isLive = file === undefined || !canBeReadTwice(file)
         return yield* (await this.#loadCsvReader()).read(this.#readBlocks(signal), isLive)
       }
-      const { head, text } = await peek(this.#readText(pass, signal), json === true)
-      if (jsonArray === true || (json === true && /^\s*\[/.test(head.toString())))
-        return yield* this.#readArray(text, pass)
-      const isPlain = json !== true && keySeparator === undefined && this.#encoding !== BINARY
-      const hint = isPlain ? formatHint(head, file) : null
-      if (hint !== null) this.#notices.info('format', hint)
+      const text = this.#readText(pass, signal)
+      if ((json ?? jsonArray ?? jsonValues) === true) {
+        const arrays = jsonArray === true ? 'required' : json === true ? 'split' : 'whole'
+        const splitter = new JsonSplitter(arrays, LINE_BYTES_MAX)
+        for await (const chunk of text) yield this.#parseValues(splitter.push(chunk), pass)
+        return yield this.#parseValues(splitter.end(), pass)
+      }
       for await (const group of readLineBatches(text, LINE_BYTES_MAX, this.#newline))
         yield this.#parseLines(group, pass)
+      if (typeof pass.onlyArrayLine === 'number')
+        throw badLineError(
+          pass.onlyArrayLine,
+          'is a JSON array, which can be one record or several',
+          LAYOUT_HINT,
+        )
     } catch (error) {
       throw toInputError(error, file, pass.lineNumber)
     }
@@ -204,8 +215,8 @@ export class RecordInput {
     this.#stream = file === undefined ? process.stdin : openInput(file, stats)
     // The kernel's files have no size, and differ with each read.
     if (this.#isValidatingFile && file !== undefined && stats.size > 0)
-      this.#file ??= new InputFile(file, this.#notices)
-    const chunks: AsyncIterable<Buffer> = this.#file?.verify(this.#stream) ?? this.#stream
+      this.#file ??= new InputFile(file, stats.size)
+    const chunks: AsyncIterable<Buffer> = this.#file?.verify(this.#stream, stats.size) ?? this.#stream
     let bytes = 0
     for await (const chunk of chunks) {
       signal?.throwIfAborted()
@@ -217,14 +228,8 @@ export class RecordInput {
     }
   }
 
-  async *#readArray(text: AsyncIterable<Buffer>, pass: ReadState): AsyncGenerator<Batch> {
-    const splitter = new JsonArraySplitter()
-    for await (const chunk of text) yield this.#parseElements(splitter.push(chunk), pass)
-    splitter.end()
-  }
-
-  *#parseElements(elements: Iterable<ArrayElement>, pass: ReadState): Batch {
-    for (const { line, text } of elements) {
+  *#parseValues(values: Iterable<JsonValue>, pass: ReadState): Batch {
+    for (const { line, text } of values) {
       pass.lineNumber = line
       const record = this.#parseRecord(this.#normalizeLines(text, pass), line)
       if (record !== null) yield record
@@ -232,12 +237,14 @@ export class RecordInput {
   }
 
   *#parseLines(group: readonly Buffer[], pass: ReadState): Batch {
-    for (const line of group) {
+    const { lines, keySeparator } = this.#options
+    const isPlain = lines === undefined && keySeparator === undefined && this.#encoding !== BINARY
+    for (const bytes of group) {
       pass.lineNumber += 1
-      const record = this.#parseRecord(
-        this.#encoding === BINARY ? line : this.#normalizeLine(line, pass),
-        pass.lineNumber,
-      )
+      const line = this.#encoding === BINARY ? bytes : this.#normalizeLine(bytes, pass)
+      if (isPlain) requireWholeValue(line, pass.lineNumber)
+      if (isPlain && this.#isValidatingFile && this.#encoders.value === null) trackOnlyArray(line, pass)
+      const record = this.#parseRecord(line, pass.lineNumber)
       if (record !== null) yield record
     }
   }
@@ -278,27 +285,18 @@ export class RecordInput {
 
   /** False for plain lines from a stream, because programs may pipe binary data on purpose. */
   #needsText(): boolean {
-    const { json, jsonArray, csv } = this.#options
-    return this.#isValidatingFile || this.#encoding !== AUTO || (json ?? jsonArray ?? csv) === true
+    const { json, jsonArray, jsonValues, csv } = this.#options
+    return (
+      this.#isValidatingFile || this.#encoding !== AUTO || (json ?? jsonArray ?? jsonValues ?? csv) === true
+    )
   }
 }
 
-/** Returns the first chunk, and the whole text. @param skipsBlank whether to read on to a chunk that is not blank */
-async function peek(
-  chunks: AsyncGenerator<Buffer>,
-  skipsBlank: boolean,
-): Promise<{ head: Buffer; text: AsyncIterable<Buffer> }> {
-  let head: Buffer = Buffer.alloc(0)
-  do {
-    const next = await chunks.next()
-    if (next.done === true) break
-    head = Buffer.concat([head, next.value])
-  } while (skipsBlank && head.length < PEEK_BYTES_MAX && head.toString().trim() === '')
-  async function* text(): AsyncGenerator<Buffer> {
-    yield head
-    yield* chunks
-  }
-  return { head, text: text() }
+function trackOnlyArray(line: Buffer, pass: ReadState): void {
+  const text = pass.onlyArrayLine === null ? '' : line.toString().trim()
+  if (text === '') return
+  const isOnlyArray = pass.onlyArrayLine === undefined && /^\[\s*\{/.test(text) && isJson(text)
+  pass.onlyArrayLine = isOnlyArray ? pass.lineNumber : null
 }
 
 let isYoungGenerationLimited = false

@@ -50,12 +50,11 @@ export interface LineFormat {
   readonly keySeparator: string | null
   /** A key or value with this text is stored as null. */
   readonly nullText: string | null
-  /** Whether each line is a JSON object with `value`, and optionally `key`, `headers`, `partition` and `timestamp`. */
+  /** Whether the text is a JSON object with `value`, and optionally `key`, `headers`, `partition` and `timestamp`. */
   readonly json: boolean
   readonly encoders?: RecordEncoders
   readonly recoder?: Recoder
   readonly onUnencoded?: (part: keyof RecordEncoders, lineNumber: number) => void
-  readonly onUnknownField?: (name: string, lineNumber: number) => void
 }
 
 /**
@@ -115,36 +114,47 @@ function isBlank(line: Buffer): boolean {
   return line.every((byte) => byte === 0x20 || byte === 0x09 || byte === 0x0d)
 }
 
-/** The fields that `consume` and `log dump` print. The last three are accepted and ignored. */
-const FIELDS = ['value', 'key', 'headers', 'partition', 'timestamp', 'topic', 'offset', 'type'] as const
+const FIELDS = ['value', 'key', 'headers', 'partition', 'timestamp']
+/** The other fields that `consume`, `find` and `log dump` print. They are not stored. */
+const PRINTED_FIELDS = new Set(['topic', 'offset', 'type', 'decoded', 'checksums'])
+
+/** @throws CliError for a field that would be lost */
+function requireRecordFields(
+  fields: ReadonlyMap<string, string>,
+  isDecoded: boolean,
+  lineNumber: number,
+): void {
+  // An application's object may also have a topic, a type or an offset beside its value.
+  const isPrinted =
+    (isDecoded ||
+      fields.has('headers') ||
+      fields.has('partition') ||
+      (fields.has('key') && fields.has('offset'))) &&
+    (fields.get('type') ?? '"record"') === '"record"'
+  for (const name of fields.keys()) {
+    if (FIELDS.includes(name) || (isPrinted && PRINTED_FIELDS.has(name))) continue
+    const meant = nearestName(name, FIELDS)
+    const problem =
+      meant === null || fields.has(meant) ? ', which a record does not have' : `: is it "${meant}"?`
+    throw badLineError(lineNumber, `has a field ${JSON.stringify(name)}${problem}`, VALUE_HINT)
+  }
+}
 
 function parseJsonRecord(line: Buffer, lineNumber: number, format: LineFormat): ReturnType<LineParser> {
-  if (isBlank(line)) return null
-  const text = decodeUtf8Line(line, lineNumber)
+  if (!isUtf8(line)) throw invalidUtf8Error(line, lineNumber)
+  const text = line.toString()
   const parsed = parseJsonLine(text, lineNumber)
-  if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) {
-    throw badLineError(
-      lineNumber,
-      'is not an object with a "value"',
-      Array.isArray(parsed) ? LIST_HINT : null,
-    )
-  }
+  if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed))
+    throw badLineError(lineNumber, 'is not an object with a "value"', VALUE_HINT)
   const rawJson = new Map<string, string>()
   for (const [name, value] of jsonObjectEntries(text)) {
     if (rawJson.has(name)) throw badLineError(lineNumber, `has ${JSON.stringify(name)} twice`)
     rawJson.set(name, value)
   }
-  for (const name of rawJson.keys()) {
-    if ((FIELDS as readonly string[]).includes(name) || name === 'decoded' || name === 'checksums') continue
-    const meant = nearestName(name, FIELDS)
-    if (meant !== null && !rawJson.has(meant)) {
-      throw badLineError(lineNumber, `has a field ${JSON.stringify(name)}: is it "${meant}"?`)
-    }
-    format.onUnknownField?.(name, lineNumber)
-  }
   const fields = parsed as Record<string, unknown>
   const { key = null, value = null, headers = [], partition, timestamp } = fields
   const decoded = objectFields(rawJson.get('decoded'))
+  requireRecordFields(rawJson, decoded.has('key') || decoded.has('value'), lineNumber)
   if (!rawJson.has('value') && (!decoded.has('value') || format.recoder === undefined))
     throw badLineError(lineNumber, 'is not an object with a "value"', VALUE_HINT)
   // `consume` prints -1 for a record without a timestamp.
@@ -152,7 +162,7 @@ function parseJsonRecord(line: Buffer, lineNumber: number, format: LineFormat): 
   const record = {
     key: parseBytesField(key, rawJson.get('key') ?? '', 'key', lineNumber),
     value: parseBytesField(value, rawJson.get('value') ?? '', 'value', lineNumber),
-    headers: parseHeaders(headers, rawJson.get('headers') ?? '[]', lineNumber, format.onUnknownField),
+    headers: parseHeaders(headers, rawJson.get('headers') ?? '[]', lineNumber),
     ...(partition === undefined ? {} : { partition: requireWholeNumber(partition, 'partition', lineNumber) }),
     ...(hasTimestamp ? { timestamp: parseTimestamp(timestamp, lineNumber) } : {}),
   }
@@ -205,15 +215,7 @@ function inputEncoding(
 }
 
 const VALUE_HINT =
-  'Each line has the fields of a record: {"key":"k","value":"v"}. Leave --json out to store lines as they are, and add --json-array for an array of values.'
-const LIST_HINT = "Write one record per line, for example with `jq -c '.[]' FILE`."
-const MULTILINE_HINT =
-  "Write each record on one line: use `jq -c . FILE`, or `jq -c '.[]' FILE` for a list of records."
-
-function decodeUtf8Line(line: Buffer, lineNumber: number): string {
-  if (isUtf8(line)) return line.toString('utf8')
-  throw invalidUtf8Error(line, lineNumber)
-}
+  'With --json, an object has the fields of a record: {"key":"k","value":"v"}. To store each object whole, use --json-values instead, or --json-array for an array.'
 
 export function invalidUtf8Error(line: Buffer, lineNumber: number): CliError {
   return badLineError(
@@ -227,12 +229,7 @@ export function parseJsonLine(text: string, lineNumber: number): unknown {
   try {
     return JSON.parse(text) as unknown
   } catch (error) {
-    const looksTruncated = /^\s*[[{]/.test(text) && !/[}\]]\s*$/.test(text)
-    throw badLineError(
-      lineNumber,
-      `is not JSON: ${(error as Error).message}`,
-      looksTruncated ? MULTILINE_HINT : null,
-    )
+    throw badLineError(lineNumber, `is not JSON: ${(error as Error).message}`)
   }
 }
 
@@ -272,22 +269,25 @@ export function parseHeaders(
   given: unknown,
   rawJson: string,
   lineNumber: number,
-  onUnknownField: LineFormat['onUnknownField'],
 ): [string, Uint8Array | string | null][] {
   if (typeof given !== 'object' || given === null)
     throw badLineError(lineNumber, 'has "headers" that are not an object')
   if (!Array.isArray(given)) {
-    const values = given as Record<string, unknown>
     return Array.from(jsonObjectEntries(rawJson), ([name, text]) => [
       name,
-      parseBytesField(values[name], text, `header ${name}`, lineNumber),
+      parseBytesField(JSON.parse(text), text, `header ${name}`, lineNumber),
     ])
   }
   return Array.from(jsonArrayElements(rawJson), (element, index) => {
     const header = given[index] as { key?: unknown; value?: unknown } | null
     if (typeof header?.key !== 'string') throw badLineError(lineNumber, 'has a header without "key"')
-    for (const name of Object.keys(header))
-      if (name !== 'key' && name !== 'value') onUnknownField?.(`headers.${name}`, lineNumber)
+    const other = Object.keys(header).find((name) => name !== 'key' && name !== 'value')
+    if (other !== undefined)
+      throw badLineError(
+        lineNumber,
+        `has a header with a field ${JSON.stringify(other)}`,
+        'A header has "key" and "value".',
+      )
     const text = new Map(jsonObjectEntries(element)).get('value') ?? ''
     return [header.key, parseBytesField(header.value ?? null, text, `header ${header.key}`, lineNumber)]
   })

@@ -1,7 +1,7 @@
 /**
  * Decides what `produce` stores for a key or value that is encoded already, as those in the output of `consume` are.
  *
- * Invariants: with `--subject`, the result is encoded with that subject. An edit of `decoded` is stored, or reported. Bytes that
+ * Invariants: with `--subject`, the result is encoded with that subject. An edit of `decoded` is stored, or is an error. Bytes that
  * nobody edited are copied, unless their schema id means something else here and the topic has a schema to encode them with.
  */
 import { asBuffer } from '@millrace/base'
@@ -101,11 +101,14 @@ export class RecordRecoder {
     const agree = [json, JSON.stringify(json)].some(
       (form) => form !== undefined && canonicalJson(form) === canonicalJson(decoded),
     )
-    const problem = `has a "${part}" and a "decoded.${part}" that disagree`
-    if (!agree && isDecodedEdited === true)
-      throw badLineError(line, `${problem}, and both were edited`, 'Remove one of them.')
-    if (!agree && isDecodedEdited === null)
-      this.#options.notices.warn(`${part} disagrees`, `line ${line} ${problem}; "${part}" is stored`)
+    if (!agree && isDecodedEdited !== false) {
+      const edits = isDecodedEdited === true ? ', and both were edited' : ''
+      throw badLineError(
+        line,
+        `has a "${part}" and a "decoded.${part}" that disagree${edits}`,
+        'Remove one of them.',
+      )
+    }
     return await this.#useBytes(record, given, line)
   }
 
@@ -157,7 +160,7 @@ export class RecordRecoder {
     const encoder = (prefersOwn ? await this.#ownEncoder(record, part, here) : null) ?? topicEncoder
     if (encoder !== null) {
       if (isEdited === false || here === null)
-        notices.warn(
+        notices.info(
           `${part} recoded`,
           `line ${line}: the ${part}'s schema id does not name its schema here, so "decoded.${part}" is encoded`,
         )
@@ -165,13 +168,17 @@ export class RecordRecoder {
       return { ...result, keepsHeader: encoder !== topicEncoder }
     }
     if (isEdited === true) this.#requireEncoder(part, line)
-    if (isEdited === null || found !== null) {
-      const problem =
-        found === null
-          ? `"decoded.${part}" can't be checked for edits`
-          : `the ${part}'s schema id names another schema here`
-      notices.warn(`${part} copied`, `line ${line}: ${problem}; the bytes of "${part}" are stored`)
-    }
+    if (isEdited === null)
+      throw badLineError(
+        line,
+        `has a "decoded.${part}" that may have been edited, but no "checksums" and no schema to encode it with`,
+        `Register the subject ${this.#options.topic}-${part}, and leave out --raw. To copy the bytes, remove "decoded".`,
+      )
+    if (found !== null)
+      notices.warn(
+        `${part} copied`,
+        `line ${line}: the ${part}'s schema id names another schema here; its bytes are stored`,
+      )
     return copy
   }
 

@@ -86,6 +86,17 @@ test('an edited `value` is stored, unless `decoded` was edited in another way', 
   expect((await load(home, true, edit(dump).replace(/"value":\{"base64":.*?\},/, ''))).decoded).toBe(EDITED)
 })
 
+test('a line without checksums is rejected if it is not clear what was edited', async () => {
+  const line = withoutChecksums(edit(dump))
+  expect(await load(other, false, line)).toMatchObject({ code: 1, bytes: '' })
+  expect(
+    await load(home, true, line.replace(/"value":\{"base64":.*?\}/, '"value":{"id":7,"cents":3}')),
+  ).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('disagree'),
+  })
+})
+
 test('a number that a JSON tool has rounded is never stored', async () => {
   const rounded = JSON.stringify(JSON.parse(dump))
   for (const flags of ['', ' --subject TOPIC-value'])

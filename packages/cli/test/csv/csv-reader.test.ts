@@ -1,6 +1,7 @@
 import { gzipSync } from 'node:zlib'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
+import type { CsvOptions } from '../../src/csv/csv-options.ts'
 import { CsvReader } from '../../src/csv/csv-reader.ts'
 import { NO_ENCODERS } from '../../src/records/record-encoding.ts'
 import { readTextBlocks } from '../../src/records/text-blocks.ts'
@@ -62,7 +63,7 @@ describe('a table without a schema', () => {
     ['two possible delimiters', 'a,b;c\n1,2;3\n', /--delimiter/],
     ['1.234', 'a;b\nx;1.234\n', /line 2 has "1.234" in column "b".*1.234 or 1234.*--decimal-separator/],
     ['1,234', 'a,b\nx,"1,234"\n', /--decimal-separator/],
-    ['1.250 beside a list', 'sizes,kg\n"38,40",1.250\n', /"kg".*1.250 or 1250.*--decimal-separator/],
+    ['1.250 beside a list', 'sizes,kg\n"38,05",1.250\n', /"kg".*1.250 or 1250.*--decimal-separator/],
     ['1.250 beside a code', 'code,kg\n12.345.678,1.250\n', /"kg".*1.250 or 1250.*--decimal-separator/],
     ['a title of several cells', 'Sales,Q1,North,,\na,b,c,d,e\nv,w,x,y,z\n', /line 2 .*--header-line 2/],
     ['a title as wide as the table', 'By,Ann\nFor,Bob\n\nname,n\nx,1\n', /line 4 .*--header-line 4/],
@@ -97,7 +98,7 @@ describe('a table without a schema', () => {
 
   test('takes the decimal separator from another column, or from the option', async () => {
     expect((await readCsv('a;b\n1.234;0,5\n')).values).toEqual(['{"a":1234,"b":0.5}'])
-    expect((await readCsv('a,b\n"1,234","0,5"\n')).values).toEqual(['{"a":1.234,"b":0.5}'])
+    expect((await readCsv('a,b\n"1,050","0,125"\n1,"0,05"')).values[0]).toBe('{"a":1.050,"b":0.125}')
     expect((await readCsv('a;b\n1.234;x\n', '--decimal-separator .')).values).toEqual(['{"a":1.234,"b":"x"}'])
   })
 
@@ -119,18 +120,26 @@ describe('a table without a schema', () => {
     },
   )
 
+  test('says that it takes the first line of a text table as the header', async () => {
+    expect((await readCsv('Ann,Berlin\nBob,Paris\n')).remarks).toMatch(
+      /line 1 is taken as the header.*--columns/,
+    )
+  })
+
   test.each([
-    ['Ann,Berlin\nBob,Paris\n', /^columns: Ann .*\nline 1 is taken as the header.*--columns/],
-    ['Ann,Berlin\nBob,Paris\nEve,Berlin\n', /line 1 is taken as the header, but line 3 also has "Berlin"/],
-    ['Staff, Berlin\nName,City\nAnn,Paris\n', /line 1 is taken as the header, but line 2 .*--header-line 2/],
-  ])('says which line of the text table %j it takes as the header', async (content, remark) => {
-    expect((await readCsv(content)).remarks).toMatch(remark)
-    expect((await readCsv(content, '--header-line 1')).remarks).not.toContain('header')
+    [
+      'Ann,Berlin\nBob,Paris\nEve,Berlin\n',
+      /line 1 may not be the header: line 3 also has "Berlin".*--columns/,
+    ],
+    ['Staff, Berlin\nName,City\nAnn,Paris\n', /line 1 may not be the header: line 2 .*--header-line 2/],
+  ])('needs an option for the header of the text table %j', async (content, message) => {
+    await expect(readCsv(content)).rejects.toThrow(message)
+    expect((await readCsv(content, '--header-line 1')).values).toHaveLength(2)
   })
 
   test.each([CLEAN, 'name,type\nname,text\nid,int\n', 'true,predicted\ncat,dog\n'])(
     'has no doubt about the header of %j',
-    async (content) => expect((await readCsv(content)).remarks).not.toContain('header, but'),
+    async (content) => expect((await readCsv(content)).values).not.toEqual([]),
   )
 
   test('accepts years as column names, and a first column without a name', async () => {
@@ -161,12 +170,16 @@ describe('a cell with two readings', () => {
     ['a,b\nx,1.500\ny,250', '', 1.5, '--decimal-separator .'],
     ['a,b\nx,"1,3"\ny,2', '', 1.3, '--column-type b=number'],
     ['a|b\nx|1,3\ny|2', '', 1.3, '--decimal-separator ,'],
-  ])('in %j is stored with a warning, until an option settles it', async (content, flags, value, option) => {
-    const [guessed, settled] = [await readCsv(content, flags), await readCsv(content, `${flags} ${option}`)]
-    expect(JSON.parse(guessed.values[0]!).b).toBe(value)
-    expect(guessed.remarks).toMatch(/line 2 has .* in column "b", which is read .*Add --/)
-    expect(settled.values).toEqual(guessed.values)
-    expect(settled.remarks).not.toContain('is read')
+  ])('in %j is an error, until an option settles it', async (content, flags, value, option) => {
+    const flag = option.startsWith('--date')
+      ? '--date-order'
+      : content.includes('1,3')
+        ? '--column-type'
+        : '--decimal'
+    await expect(readCsv(content, flags)).rejects.toThrow(
+      new RegExp(`line 2 has .* in column "b", which can .*Add ${flag}`),
+    )
+    expect(JSON.parse((await readCsv(content, `${flags} ${option}`)).values[0]!).b).toBe(value)
   })
 
   test.each([
@@ -180,12 +193,11 @@ describe('a cell with two readings', () => {
     ['a,b\n2.5,1.500', '', 1.5],
     ['a,b\n2.5,"1,500"\n2.5,250', '', 1500],
     ['a;b\nx;1,3', '', 1.3],
+    ['b,__offset\n1.500,0\n250,1', '', 1.5],
     ['a,b\nx,"1,3"\ny,"0,05"', '', 1.3],
     [`a,b\nx,"1,3"\n${`${'y'.repeat(2000)},2\n`.repeat(600)}z,"0,05"`, '', 1.3],
-  ])('is read without a warning if the file or an option proves one (%#)', async (content, flags, value) => {
-    const { values, remarks } = await readCsv(content, flags)
-    expect(JSON.parse(values[0]!).b).toBe(value)
-    expect(remarks).not.toContain('is read')
+  ])('is read if the file or an option proves one (%#)', async (content, flags, value) => {
+    expect(JSON.parse((await readCsv(content, flags)).values[0]!).b).toBe(value)
   })
 })
 
@@ -195,8 +207,7 @@ describe('a key', () => {
     ['TRUE', '', 'true', /gives the key/],
     ['31.12.2024', '--column-type k=date', '2024-12-31', /gives the key/],
     ['31.12.2024', '--column-type k=date --ignore-column k', '2024-12-31', /gives the key/],
-    ['007', '--column-type k=number', '007', /as it is written.*--key-text value/],
-    ['1001.0', '', '1001.0', /as it is written.*--key-text value/],
+    ['007', '--column-type k=number --key-text cell', '007', /^columns.*$/],
     ['1e+05', '--key-text value', '100000', /^columns.*$/],
     ['1001.0', '--key-text value', '1001', /^columns.*$/],
     ['TRUE', '--key-text cell', 'TRUE', /^columns.*$/],
@@ -206,24 +217,33 @@ describe('a key', () => {
     expect(records[0]!.key).toBe(key)
     expect(remarks).toMatch(remark)
   })
+
+  test.each(['007', '1001.0'])('from the number %s needs --key-text', async (cell) => {
+    await expect(readCsv(`k,n\n${cell},1\n`, '--key-column k --column-type k=number')).rejects.toThrow(
+      /can give the key .*--key-text cell.*--key-text value/,
+    )
+  })
 })
 
 describe('a quote', () => {
-  test.each(['\t', ',', ';', '|'])(
-    'that joins rows with the delimiter %j gets a warning',
-    async (delimiter) => {
-      const content = 'id,title\nA,"Live\nB,Plain\nC,Single 12"\nD,Last\n'.replaceAll(',', delimiter)
-      expect((await readCsv(content)).remarks).toMatch(
-        /line 2 has a quote in column "title".* 4.*--quoting none/,
-      )
-      expect((await readCsv(content, '--quoting double')).remarks).not.toContain('quote')
-      expect((await readCsv(content, '--quoting none')).values).toHaveLength(4)
-    },
+  test.each(['\t', ',', ';', '|'])('that joins rows with the delimiter %j is an error', async (delimiter) => {
+    const content = 'id,title\nA,"Live\nB,Plain\nC,Single 12"\nD,Last\n'.replaceAll(',', delimiter)
+    await expect(readCsv(content)).rejects.toThrow(/line 2 has a quote in column "title".* 4.*--quoting none/)
+    expect((await readCsv(content, '--quoting double')).values).toHaveLength(2)
+    expect((await readCsv(content, '--quoting none')).values).toHaveLength(4)
+  })
+
+  test.each(['A,"Live,\nB,12",', 'A,"Live,x\n\nB,12",y', '"Doe, Ann","Live,x\nB,12",y'])(
+    'that joins the rows %j is an error',
+    (rows) => expect(readCsv(`id,title,note\n${rows}\n`)).rejects.toThrow('--quoting none'),
   )
 
-  test.each(['Main St 1\nBerlin, DE', 'Dear Ann,\nthanks,\nBob', 'one\ntwo', '1\n2'])(
-    'around the text %j gets none',
-    async (text) => expect((await readCsv(`id,note\n1,"${text}"\n`)).remarks).not.toContain('quote'),
+  test.each(['Main St 1\nBerlin, DE', 'Dear Ann,\nthanks,\nBob', 'one\ntwo', '1\n2', 'a\nb,c\nd'])(
+    'around the text %j makes one cell',
+    async (text) =>
+      expect((await readCsv(`id,note\n1,"${text}"\n`)).values).toEqual([
+        JSON.stringify({ id: 1, note: text }),
+      ]),
   )
 })
 
@@ -250,8 +270,8 @@ describe('a row with too many cells', () => {
 })
 
 describe('a stream', () => {
-  async function* valuesOf(chunks: Iterable<Buffer>): AsyncGenerator<unknown> {
-    const reader = new CsvReader({}, NO_ENCODERS, { info() {}, warn() {} })
+  async function* valuesOf(chunks: Iterable<Buffer>, options: CsvOptions = {}): AsyncGenerator<unknown> {
+    const reader = new CsvReader(options, NO_ENCODERS, { info() {}, warn() {} })
     const blocks = readTextBlocks(ReadableStream.from(chunks), 2 ** 25, (block) => block)
     for await (const batch of reader.read(blocks, false)) for (const { value } of batch) yield value
   }
@@ -296,10 +316,27 @@ describe('a stream', () => {
     expect([...(await first).value]).toEqual([{ key: null, value: '{"a":1,"b":"x"}' }])
   })
 
-  test('fails at a cell that does not have the type of the first rows', async () => {
-    await expect(Array.fromAsync(valuesOf([HEAD, Buffer.from('007,a\n')]))).rejects.toMatchObject({
-      message: 'line 1102 has "007" in column "n", which is not a number',
-      hint: expect.stringContaining('--column-type n=string'),
-    })
+  const headWith = (cell: string): Buffer => Buffer.from(String(HEAD).replaceAll('\n1,', `\n${cell},`))
+
+  test.each([
+    ['1', '007', '--column-type n=number'],
+    ['1.9', '1.10', '--column-type n=number'],
+    ['1.500', '250', '--decimal-separator n=.'],
+    ['1.500', '"1.234,5"', '--decimal-separator n=.'],
+    ['04.03.2024', '12.31.2024', '--date-order n=dmy'],
+  ])('that starts with %s fails at %s, before it gives that row', async (first, later, option) => {
+    const options: CsvOptions = option.includes('date') ? { columnType: new Map([['n', 'date']]) } : {}
+    const values: unknown[] = []
+    await expect(
+      Array.fromAsync(valuesOf([headWith(first), Buffer.from(`${later},a\n`)], options), (value) =>
+        values.push(value),
+      ),
+    ).rejects.toThrow(`line 1102 or one shortly before it contradicts ${option}`)
+    expect(values).toHaveLength(1100)
+  })
+
+  test('gives a column that starts empty the type of its cells, as a file does', async () => {
+    const values = await Array.fromAsync(valuesOf([headWith(''), Buffer.from('5,a\n')]))
+    expect(values.at(-1)).toBe('{"n":5,"text":"a"}')
   })
 })

@@ -13,14 +13,9 @@ function temporaryPath(): string {
 async function checked(content: string, options: InputOptions) {
   const file = temporaryPath()
   writeFileSync(file, content)
-  const warnings: string[] = []
-  const input = new RecordInput(
-    { ...options, file },
-    () => {},
-    (warning) => warnings.push(warning),
-  )
+  const input = new RecordInput({ ...options, file }, () => {})
   await input.validateFile(new AbortController().signal)
-  return { file, warnings, records: input.records() }
+  return { file, records: input.records() }
 }
 
 describe.each<[string, InputOptions, string]>([
@@ -45,10 +40,9 @@ describe.each<[string, InputOptions, string]>([
     await expect(records.next()).rejects.toThrow('was changed')
   })
 
-  test('is read to its new end, with a warning, if it grows', async () => {
-    const { file, records, warnings } = await checked(content, options)
-    appendFileSync(file, '30\n')
-    expect(await Array.fromAsync(records)).toHaveLength(3)
-    expect(warnings).toEqual([expect.stringContaining('is still growing')])
+  test('fails before its first record if it has grown', async () => {
+    const { file, records } = await checked(content, options)
+    appendFileSync(file, '3')
+    await expect(records.next()).rejects.toThrow('was changed')
   })
 })

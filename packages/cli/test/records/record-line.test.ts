@@ -82,10 +82,6 @@ describe('a line of JSON', () => {
     })
   })
 
-  test('that is empty is no record', () => {
-    expect(json(Buffer.from(' \r'), 1)).toBe(null)
-  })
-
   test('may have its timestamp as a time, UTC where it names no zone', () => {
     const timestamp = Date.UTC(2026, 10, 23, 8)
     for (const time of ['2026-11-23T08:00', '2026-11-23T09:00+01:00', timestamp])
@@ -94,21 +90,23 @@ describe('a line of JSON', () => {
       })
   })
 
-  test('may have fields that no record has, which are named', () => {
-    const unknown: string[] = []
-    const parse = createLineParser({ ...plain, json: true, onUnknownField: (name) => unknown.push(name) })
-    void parse(
-      Buffer.from(
-        '{"topic":"t","offset":3,"timestamp":5,"timestampType":0,"type":"record","value":1,"note":2}',
-      ),
-      1,
-    )
-    expect(unknown).toEqual(['timestampType', 'note'])
-  })
+  test.each([
+    '"topic":"t","offset":3,"partition":0',
+    '"topic":"t","headers":[]',
+    '"type":"record","offset":3,"key":null',
+  ])('may have the fields %s, which commands print', (fields) =>
+    expect(json(Buffer.from(`{${fields},"value":1}`), 1)).toMatchObject({ value: '1' }),
+  )
 
   test.each([
     ['{"Key":"a","value":1}', 'line 4 has a field "Key": is it "key"?'],
     ['{"value":1,"header":{}}', 'line 4 has a field "header": is it "headers"?'],
+    ['{"value":1,"unit":"C","headers":[]}', 'line 4 has a field "unit", which a record does not have'],
+    ['{"value":1,"type":"heat","partition":0}', 'line 4 has a field "type"'],
+    ['{"value":1,"topic":"hall/1"}', 'line 4 has a field "topic"'],
+    ['{"value":1,"offset":2}', 'line 4 has a field "offset"'],
+    ['{"value":1,"decoded":true}', 'line 4 has a field "decoded"'],
+    ['{"value":1,"headers":[{"key":"a","text":"b"}]}', 'line 4 has a header with a field "text"'],
     ['{"value":1,"value":2}', 'line 4 has "value" twice'],
     ['{"value":{"base64":"this is no base64!"}}', 'line 4 has a value whose "base64" is not valid base64'],
     ['{"value":"cut \\ud83d"}', 'line 4 has a value with half a character'],

@@ -40,7 +40,7 @@ export interface TopicSerdes<Key, Value, KeyInput, ValueInput> {
 const TOPIC_OPTIONS = { key: true, value: true, name: true, pattern: true }
 
 /** Declares the types of all topics that match a pattern, for `subscribe`, `run`, `runBatches` and `transform`. */
-export function topic<Key = Buffer | null, Value = Buffer | null, NameLength = undefined>(
+export function topic<Key = Buffer | null, Value = Buffer | null, NameLength = unknown>(
   pattern: RegExp & { readonly length?: NameLength },
   serdes?: TopicSerdes<Key, Value, never, never>,
   ...skip: SkipOverloadIf<NameLength, number>

@@ -28,7 +28,13 @@ export interface QueryOptions extends CallOptions {
 
 /** The result of a run's `query`: the key's committed value, or the member that has its partition. */
 export type QueryResult<Value> =
-  | { readonly isLocal: true; readonly value: Value | undefined }
+  // Without `strictNullChecks`, `else` does not narrow to the second type, so the first one needs its fields too.
+  | {
+      readonly isLocal: true
+      readonly value: Value | undefined
+      readonly partition?: undefined
+      readonly member?: undefined
+    }
   | {
       readonly isLocal: false
       readonly partition: number

@@ -1,5 +1,5 @@
 /**
- * Turns an application's cron expression into the one that is stored, and rejects those of other schedulers that croner would misread.
+ * Turns an application's cron expression into the one that is stored, and rejects those that another scheduler reads differently.
  *
  * Only a new call passes through here. So a stored schedule keeps running, and a 0.5.0 scheduler gets only syntax that it knows.
  * Invariant: an accepted expression that croner knows is stored unchanged, so registering it again can't shift it.
@@ -25,8 +25,8 @@ const EVERY_DAY = /^(?:1-31|\*)(?:\/1)?$/
 const EVERY_WEEKDAY = /^(?:0-[67]|1-7|SUN-SAT|MON-SUN|\*|\w+(?:,\w+){6,})(?:\/1)?$/i
 const JENKINS_HASH = /(?<![A-Z])H(?:\((\d+)-(\d+)\))?(\/\d+)?(?![A-Z])/g
 
-/** @param warn gets the text about an expression that has two meanings @throws ConfigError with the equivalent expression */
-export function normalizeCron(expression: string, warn: (text: string) => void): string {
+/** @throws ConfigError with the equivalent expression */
+export function normalizeCron(expression: string): string {
   requireExpression(expression)
   const name = `cron ${JSON.stringify(expression)}`
   const wrapped = /^\s*cron\((.*)\)\s*$/i.exec(expression)?.[1]
@@ -44,19 +44,19 @@ export function normalizeCron(expression: string, warn: (text: string) => void):
   const unhashed = mapFields(fields, withoutHash)
   if (unhashed.join() !== fields.join())
     throw reject("has Jenkins's H, which is not supported, so choose a time", unhashed)
-  if (fields.slice(0, fields.length === 5 ? DAY - 1 : DAY).includes('?'))
-    warn(`${name} has ? in place of a time, which means every value. Write * or a number`)
-
-  const expanded = mapFields(fields, withStepRanges)
-  const isExpanded = expanded.join() !== fields.join()
+  const timeCount = fields.length === 5 ? DAY - 1 : DAY
+  if (fields.slice(0, timeCount).includes('?'))
+    throw reject(
+      'has ? in place of a time, which means the time of the start in some schedulers, so choose a number, or * for every value',
+      fields.map((field, at) => (at < timeCount && field === '?' ? '*' : field)),
+    )
   if (mayHaveQuartzWeekdays(fields)) {
     const quartz = fields.with(WEEKDAY, nameWeekdays(fields[WEEKDAY]!, 1))
-    const problem = 'has ? and a weekday number. In Quartz, 1 is Sunday; here and in Spring, it is Monday'
+    const problem = 'has ? and a weekday number. In Quartz, 1 is Sunday; in Spring, it is Monday'
     const spring = fields.with(WEEKDAY, nameWeekdays(fields[WEEKDAY]!, 0))
-    const text = `${name} ${problem}${suggest("For Quartz's meaning, write", quartz)}${suggest('Otherwise write', spring)}`
-    // Spring has no year. With six fields, a running application may rely on Spring's meaning.
-    if (fields.length === 7 || isExpanded) throw new ConfigError(text)
-    warn(text)
+    throw new ConfigError(
+      `${name} ${problem}${suggest("For Quartz's meaning, write", quartz)}${suggest('Otherwise write', spring)}`,
+    )
   }
   const weekdayAt = fields.length === 5 ? WEEKDAY - 1 : WEEKDAY
   const listed = fields[weekdayAt]!.split(',').map(listStepToSunday).join()
@@ -65,29 +65,31 @@ export function normalizeCron(expression: string, warn: (text: string) => void):
       'has a step of weekdays that includes Sunday in some schedulers only, so list the days, with or without SUN',
       fields.with(weekdayAt, listed),
     )
-  checkDayFields(expanded, weekdayAt, reject, (problem) => warn(`${name} ${problem}`))
-  return isExpanded ? expanded.join(' ') : expression
+  const expanded = mapFields(fields, withStepRanges)
+  checkDayFields(name, expanded, weekdayAt)
+  return expanded.join() === fields.join() ? expression : expanded.join(' ')
 }
 
 /** Other schedulers take a day field for unrestricted if it has every value, or begins with `*`. @throws ConfigError */
-function checkDayFields(
-  fields: readonly string[],
-  weekdayAt: number,
-  reject: (problem: string, equivalent: readonly string[]) => ConfigError,
-  warn: (problem: string) => void,
-): void {
+function checkDayFields(name: string, fields: readonly string[], weekdayAt: number): void {
   const dayAt = weekdayAt - (WEEKDAY - DAY)
   const [day, weekday] = [fields[dayAt]!, fields[weekdayAt]!]
   const isRestricted = (field: string): boolean => field !== '*' && field !== '?'
   // With a plus sign, a day must match both fields.
   if (!isRestricted(day) || !isRestricted(weekday) || weekday.startsWith('+')) return
-  const isAll = [EVERY_DAY.test(day), EVERY_WEEKDAY.test(weekday)]
-  if (isAll[0] === true && isAll[1] === true) return
-  const problem = 'restricts both day fields, so a day must match either, unlike in other schedulers'
-  const stepAt = [dayAt, weekdayAt].find((at) => fields[at] === '*/1')
-  if (stepAt !== undefined) throw reject(`${problem}, which read */1 as *`, fields.with(stepAt, '*'))
-  if (isAll.includes(true) || day.startsWith('*') || weekday.startsWith('*'))
-    warn(`${problem}. To match both, begin the weekday with +`)
+  const [isEveryDay, isEveryWeekday] = [EVERY_DAY.test(day), EVERY_WEEKDAY.test(weekday)]
+  if (isEveryDay && isEveryWeekday) return
+  const hasAll = isEveryDay || isEveryWeekday
+  if (!hasAll && !day.startsWith('*') && !weekday.startsWith('*')) return
+  const both = hasAll
+    ? fields.with(isEveryDay ? dayAt : weekdayAt, '*')
+    : fields.with(weekdayAt, `+${weekday}`)
+  const either = fields
+    .with(dayAt, hasAll ? '*' : day.replace(/^\*/, '1-31'))
+    .with(weekdayAt, hasAll ? '*' : weekday.replace(/^\*/, '0-6'))
+  throw new ConfigError(
+    `${name} restricts both day fields, and schedulers disagree on whether a day must match both${suggest('For both, write', both)}${suggest('For either, write', either)}`,
+  )
 }
 
 /** @returns the days of `N/M`, if they reach 7; otherwise the part itself */

@@ -91,9 +91,7 @@ export class ScheduleHandler {
   ): Promise<ScheduleResult> {
     const target = requireTarget(topic)
     const nowMs = this.#cluster.env.clock.wallMs()
-    const timing = resolveTiming(options, nowMs, (text) =>
-      this.#cluster.warnings.warn(`schedule:cron:${options.cron}`, text),
-    )
+    const timing = resolveTiming(options, nowMs)
     if (typeof record !== 'object' || (record as unknown) === null || Array.isArray(record))
       throw new ConfigError('schedule takes one record: schedule(topic, { key, value }, { delayMs })')
     this.#requireUsable(pipeline, options)

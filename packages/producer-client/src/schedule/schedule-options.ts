@@ -79,11 +79,7 @@ const DELAY_MS_MAX = 1e12
 const ISO_TIME = /^(\d{4}-\d\d-\d\d)T\d\d:\d\d(?::\d\d(?:\.\d{1,9})?)?(Z|[+-]\d\d:\d\d)?$/
 
 /** @throws ConfigError with the reason */
-export function resolveTiming(
-  options: ScheduleOptions,
-  nowMs: number,
-  warn: (text: string) => void,
-): ScheduleTiming {
+export function resolveTiming(options: ScheduleOptions, nowMs: number): ScheduleTiming {
   requireKnownOptions(options)
   const { at, cron, everyMs, id } = options
   const givenCount = [options.delayMs, at, cron, everyMs].filter((given) => given !== undefined).length
@@ -92,7 +88,7 @@ export function resolveTiming(
       'schedule takes exactly one of delayMs, at, cron and everyMs: schedule(topic, record, { delayMs })',
     )
   if (id !== undefined) requireId(id)
-  if (cron !== undefined) return resolveCron(normalizeCron(cron, warn), options, nowMs)
+  if (cron !== undefined) return resolveCron(normalizeCron(cron), options, nowMs)
   if (options.timeZone !== undefined) throw new ConfigError('timeZone goes only with cron')
   if (everyMs !== undefined) return resolveInterval(everyMs, options)
   if (options.missed !== undefined) throw new ConfigError('missed goes only with cron or everyMs')

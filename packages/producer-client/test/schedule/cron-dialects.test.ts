@@ -6,14 +6,10 @@ import { resolveTiming } from '../../src/schedule/schedule-options.ts'
 /** A Friday. */
 const NOW = Date.parse('2027-01-01T00:00Z')
 
-function register(cron: string): { stored: string; warnings: string[] } {
-  const warnings: string[] = []
-  const timing = resolveTiming({ cron, id: 'a' }, NOW, (text) => warnings.push(text))
-  return { stored: timing.cron, warnings }
-}
+const register = (cron: string): string => resolveTiming({ cron, id: 'a' }, NOW).cron
 
 const firstOf = (cron: string): string =>
-  new Date(CronSchedule.parse(register(cron).stored, 'UTC').next(NOW)).toISOString().slice(0, 16)
+  new Date(CronSchedule.parse(register(cron), 'UTC').next(NOW)).toISOString().slice(0, 16)
 
 it.each([
   // AWS EventBridge
@@ -78,29 +74,27 @@ it.each([
   ['0 9 */2 * +MON', '2027-01-11T09:00'],
   [' 0  9 * * THU', '2027-01-07T09:00'],
   ['@daily', '2027-01-02T00:00'],
-])('%s is stored unchanged, without a warning', (cron, first) => {
-  expect(register(cron)).toEqual({ stored: cron, warnings: [] })
+])('%s is stored unchanged', (cron, first) => {
+  expect(register(cron)).toBe(cron)
   expect(firstOf(cron)).toBe(first)
 })
 
-it.each(['0 9 1-31 * MON', '0 9 15 * SUN-SAT', '0 9 */2 * MON', '0 0 9 1 * */2'])(
-  '%s matches either day field, as in croner, and causes a warning',
-  (cron) => {
-    expect(register(cron)).toEqual({ stored: cron, warnings: [expect.stringContaining('must match either')] })
-  },
-)
-
-it('? in place of a time means every value, as in croner, and causes a warning', () => {
-  expect(register('0 ? * * *')).toEqual({
-    stored: '0 ? * * *',
-    warnings: [expect.stringContaining('in place of a time')],
-  })
-})
-
-it("an expression that Quartz and Spring read differently keeps Spring's meaning, with a warning that gives both", () => {
-  const { stored, warnings } = register('0 0 0 ? * 5#2')
-  expect(stored).toBe('0 0 0 ? * 5#2')
-  expect(warnings).toEqual([expect.stringMatching(/'0 0 0 \? \* THU#2'.*'0 0 0 \? \* FRI#2'/)])
+it.each([
+  ['0 9 1-31 * MON', '0 9 * * MON', '0 9 * * *'],
+  ['0 9 15 * SUN-SAT', '0 9 15 * *', '0 9 * * *'],
+  ['0 9 */2 * MON', '0 9 */2 * +MON', '0 9 1-31/2 * MON'],
+  ['0 0 9 1 * */2', '0 0 9 1 * +*/2', '0 0 9 1 * 0-6/2'],
+  ['0 0 0 ? * 5#2', '0 0 0 ? * THU#2', '0 0 0 ? * FRI#2'],
+  ['0 0 9 ? * 2-6', '0 0 9 ? * MON-FRI', '0 0 9 ? * TUE-SAT'],
+  ['0 ? * * *', null, '0 * * * *'],
+])('%s has two readings: a new call must choose, and a stored one keeps its times', (cron, other, same) => {
+  for (const spelling of other === null ? [same] : [other, same]) {
+    expect(() => register(cron)).toThrow(`rite '${spelling}'`)
+    expect(register(spelling)).toBe(spelling)
+  }
+  const timesOf = (stored: string): number[] =>
+    Array.from({ length: 40 }, (_, day) => CronSchedule.parse(stored, 'UTC').next(NOW + day * 86_400_000))
+  expect(timesOf(cron)).toEqual(timesOf(same))
 })
 
 it.each([
@@ -113,6 +107,6 @@ it.each([
   ['0 0 12 1/1 * MON', '0 0 12 * * MON'],
   ['0 0 0 1 1 ? 2028/4', '0 0 0 1 1 ? 2028-9999/4'],
 ])('%s is stored as %s, which a 0.5.0 scheduler reads', (cron, stored) => {
-  expect(register(cron)).toEqual({ stored, warnings: [] })
+  expect(register(cron)).toBe(stored)
   expect(new croner.Cron(stored, { utcOffset: 0 }).nextRun(new Date(NOW))).not.toBeNull()
 })
