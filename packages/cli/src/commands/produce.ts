@@ -38,10 +38,7 @@ export default defineCommand<Options>({
     if (options.file === undefined && process.stdin.isTTY) {
       output.info('type one record per line; Ctrl-D ends')
     }
-    if (
-      (options.csv ?? options.lines ?? options.keySeparator) === undefined &&
-      /\.[ct]sv$/i.test(options.file ?? '')
-    )
+    if (/\.[ct]sv$/i.test(options.file ?? '') && (options.csv ?? options.lines) === undefined)
       output.info('each line becomes a record, the header too; --csv stores each row as an object')
     const { sendUntilInterrupted, withProducer } = await import('../connection/producer-session.ts')
     let bar = new ProgressBar('checking', output.format === 'text')
@@ -126,14 +123,9 @@ function configure(command: Command): void {
 function checkFormatOptions(options: Options): void {
   const { json, jsonArray, jsonValues, csv, lines, keySeparator, encoding } = options
   // With --json, an array's elements are records.
-  const formats = {
-    '--csv': csv,
-    '--json': json,
-    '--json-array': json ? undefined : jsonArray,
-    '--json-values': jsonValues,
-    '--lines': lines,
-  }
-  const [format, second] = Object.entries(formats).flatMap(([flag, isGiven]) => (isGiven ? flag : []))
+  const array = json ? undefined : jsonArray
+  const formats = { csv, json, 'json-array': array, 'json-values': jsonValues, lines }
+  const [format, second] = Object.entries(formats).flatMap(([flag, isGiven]) => (isGiven ? `--${flag}` : []))
   if (second !== undefined) throw usageError(`${format} and ${second} exclude each other`)
   if (format !== undefined && !lines && keySeparator !== undefined) {
     throw usageError(

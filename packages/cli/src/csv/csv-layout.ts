@@ -20,8 +20,6 @@ export interface CsvLayout extends CsvDialect {
   readonly rowWidth: number
   /** The first row above the header that has text. */
   readonly title: CsvRow | null
-  /** Set if the header was chosen only for being first, because the rows below it are text too. */
-  readonly headerHint: string | null
 }
 
 interface Candidate {
@@ -88,18 +86,17 @@ export function detectLayout(
       headerLine: 0,
       firstLine,
       title: null,
-      headerHint: null,
     }
   const isFirst = options.headerLine !== undefined || isExportedHeader(rows[0]!.cells)
   const { line, cells } = isFirst ? rows[0]! : findHeader(table, isFieldName)
   const title = line === rows[0]!.line ? null : rows[0]!
   const names = cells.map((name) => name.trim())
-  const headerHint = isFirst || title !== null || names.some(isFieldName) ? null : checkTextHeader(rows)
-  return { ...dialect, names, headerLine: line, firstLine: line, title, headerHint }
+  if (!isFirst && title === null && !names.some(isFieldName)) checkTextHeader(rows)
+  return { ...dialect, names, headerLine: line, firstLine: line, title }
 }
 
 /** Returns the first lines of the text. */
-export function sampleOf(text: Buffer): Buffer {
+function sampleOf(text: Buffer): Buffer {
   return firstLines(
     text,
     Math.max(SAMPLE_LINES_MIN, countLineBreaks(text.toString('latin1', 0, SAMPLE_BYTES)) + 1),
@@ -182,21 +179,14 @@ function findHeader({ rows, width }: Candidate, isFieldName: (name: string) => b
   )
 }
 
-/**
- * @returns how to name another header; null if a column of numbers or dates shows that the first row is not data
- * @throws CliError if other rows speak against the first one
- */
-function checkTextHeader([header, ...rows]: readonly CsvRow[]): string | null {
+/** @throws CliError if the rows are only text, and speak against the first one as the header */
+function checkTextHeader([header, ...rows]: readonly CsvRow[]): void {
   const [{ line: headerLine, cells: names }, next] = [header!, rows[0]]
-  if (next === undefined || next.cells.some((cell) => kindOf(cell) !== 'text')) return null
-  const hint = `If it is a record, add --columns, and if it is a title, --header-line ${next.line}.`
+  if (next === undefined || next.cells.some((cell) => kindOf(cell) !== 'text')) return
+  const hint = `If it is a record, add --columns, and if it is a title, --header-line ${next.line}. Otherwise add --header-line ${headerLine}.`
   const doubtError = (doubt: string): CliError =>
-    badLineError(
-      headerLine,
-      `may not be the header: ${doubt}`,
-      `${hint} Otherwise add --header-line ${headerLine}.`,
-    )
-  if (names.some((name) => COMMON_NAME.test(name))) return hint
+    badLineError(headerLine, `may not be the header: ${doubt}`, hint)
+  if (names.some((name) => COMMON_NAME.test(name))) return
   if (next.cells.some((cell) => COMMON_NAME.test(cell)))
     throw doubtError(`line ${next.line} looks more like one`)
   for (const { line, cells } of rows) {
@@ -205,7 +195,6 @@ function checkTextHeader([header, ...rows]: readonly CsvRow[]): string | null {
     if (repeated.length > 0 && repeated.length < names.filter(isFilled).length)
       throw doubtError(`line ${line} also has ${quoteCell(repeated[0]!)} in the same column`)
   }
-  return hint
 }
 
 /** Whether a row looks like the header, although the rows above it have too many cells to be a title for certain. */

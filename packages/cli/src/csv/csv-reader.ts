@@ -11,9 +11,9 @@ import { skipLines } from '../records/text-blocks.ts'
 import { quoteCell } from './cell-error.ts'
 import { type CellStyle, withoutNull } from './cell-json.ts'
 import { ColumnMapping } from './column-mapping.ts'
-import { type CsvLayout, detectLayout, sampleOf } from './csv-layout.ts'
+import { type CsvLayout, detectLayout } from './csv-layout.ts'
 import type { CsvOptions } from './csv-options.ts'
-import { type CsvRow, CsvRowParser } from './csv-rows.ts'
+import type { CsvRow } from './csv-rows.ts'
 import { DataRows } from './data-rows.ts'
 import { declaredField } from './field-tree.ts'
 import { RowConverter } from './row-converter.ts'
@@ -87,7 +87,7 @@ export class CsvReader {
         profile.requireUnchanged((styles = profile.styles()))
       }
       styles ??= profile.styles()
-      if (isFirst) this.#reportColumns(table.layout, profile.describe(styles))
+      if (isFirst) this.#reportColumns(profile.describe(styles))
       yield this.#convert(rows, table, styles, this.#notices)
     }
   }
@@ -98,15 +98,8 @@ export class CsvReader {
     styles: readonly CellStyle[],
     notices: Notices,
   ): Generator<LineRecord> {
-    const { null: nullText, keyText } = this.#options
-    const converter = new RowConverter({
-      mapping,
-      styles,
-      encoders: this.#encoders,
-      nullText,
-      keyText,
-      notices,
-    })
+    const [{ null: nullText, keyText }, encoders] = [this.#options, this.#encoders]
+    const converter = new RowConverter({ mapping, styles, encoders, nullText, keyText, notices })
     for (const row of rows) yield checkRecordSize(converter.convert(row), row.line)
   }
 
@@ -130,7 +123,7 @@ export class CsvReader {
     }
     const mapping = new ColumnMapping(layout, options, this.#encoders)
     const text = skipLines(head, layout.firstLine - 1)
-    this.#reportLayout(layout, mapping, text)
+    this.#reportLayout(layout, mapping)
     const data = new DataRows(layout, options, this.#notices)
     function* batchOf(block: Buffer | null): Generator<CsvRow[]> {
       const rows: CsvRow[] = []
@@ -148,16 +141,14 @@ export class CsvReader {
     return { layout, mapping, batches: batches() }
   }
 
-  #reportColumns(layout: CsvLayout, { types, warnings }: ReturnType<TableProfile['describe']>): void {
+  #reportColumns({ types, warnings }: ReturnType<TableProfile['describe']>): void {
     const shown = [...types.slice(0, TYPES_SHOWN_MAX), ...(types.length > TYPES_SHOWN_MAX ? ['…'] : [])]
     if (types.length > 0) this.#notices.info('types', `columns: ${shown.join(', ')}`)
-    if (layout.headerHint !== null)
-      this.#notices.info('header', `line ${layout.headerLine} is taken as the header. ${layout.headerHint}`)
     for (const warning of warnings) this.#notices.warn(warning, warning)
   }
 
-  #reportLayout(layout: CsvLayout, mapping: ColumnMapping, text: Buffer): void {
-    const { title, headerLine, keepsSpaces, firstLine } = layout
+  #reportLayout(layout: CsvLayout, mapping: ColumnMapping): void {
+    const { title, headerLine } = layout
     if (title !== null) {
       const start = quoteCell(title.cells.join(' ').trim())
       this.#notices.warn(
@@ -170,15 +161,6 @@ export class CsvReader {
         'no key',
         'the topic has a schema for keys, but without --key-column the records get no key',
       )
-    if (keepsSpaces) return
-    const sample = sampleOf(text)
-    const [trimmed = [], kept = []] = [false, true].map((keeps) =>
-      Array.from(new CsvRowParser({ ...layout, keepsSpaces: keeps }, firstLine).push(sample)),
-    )
-    if (
-      kept.some((row, index) => index > 0 && row.cells.length > 1 && !isDeepStrictEqual(row, trimmed[index]))
-    )
-      this.#notices.info('spaces', 'spaces around cells without quotes are removed; --keep-spaces keeps them')
   }
 }
 

@@ -16,8 +16,7 @@ const BINARY_FORMATS = [
 const JSON_START =
   /^\s*(?:\{\s*(?:"|$|\/[/*]|\}\s*[,{])|\[\s*(?:[[{"]|$|\/[/*]|(?:-?[\d.]+|true|false|null)\s*(?:,|$)))/
 const [SPACE, OPEN_BRACKET, OPEN_BRACE] = Buffer.from(' [{')
-
-export const LAYOUT_HINT =
+const LAYOUT_HINT =
   'Add --json-values to store each JSON object whole, --json-array to store each element of an array, or --lines to store each line as it is.'
 
 /** @throws CliError */
@@ -27,16 +26,18 @@ export function requireText(head: Buffer): void {
   if (name !== undefined) throw new CliError('BAD_ENCODING', `the input is ${name}, not text`, hint)
 }
 
-/** @throws CliError if the line has only the start of a JSON value, or more than one */
-export function requireWholeValue(line: Buffer, lineNumber: number): void {
+/** @throws CliError if the line has only the start of a JSON value, or several, or objects that may each be a record */
+export function requireOneValue(line: Buffer, lineNumber: number, hasSchema: boolean): void {
   const first = line.find((byte) => byte > SPACE!)
   if (first !== OPEN_BRACE && first !== OPEN_BRACKET) return
   const scanner = new JsonScanner()
   const end = scanner.findEnd(line, line.indexOf(first!))
+  if (end === line.length && first === OPEN_BRACE) return
+  const text = line.toString('latin1')
   // A string can't continue in the next line, so a line that ends in one is not a part of a JSON text.
-  const isPart = end < 0 ? !scanner.isInString : /^\s*(?:,\s*$|,?\s*[[{])/.test(line.toString('latin1', end))
-  if (!isPart || !JSON_START.test(line.toString('latin1'))) return
-  const problem =
-    end < 0 ? 'starts a JSON value that does not end in that line' : 'has more than one JSON value'
-  throw badLineError(lineNumber, problem, LAYOUT_HINT)
+  if (!JSON_START.test(text) || scanner.isInString) return
+  const reject = (problem: string): CliError => badLineError(lineNumber, problem, LAYOUT_HINT)
+  if (end < 0) throw reject('starts a JSON value that does not end in that line')
+  if (/^\s*(?:,\s*$|,?\s*[[{])/.test(text.slice(end))) throw reject('is not just one JSON value')
+  if (!hasSchema && /^\s*\[\s*\{\s*"/.test(text)) throw reject('can be one record or several')
 }

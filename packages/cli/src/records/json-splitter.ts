@@ -10,20 +10,8 @@ export interface JsonValue {
   readonly text: Buffer
 }
 
-const codeOf = (character: string): number => character.charCodeAt(0)
-const [QUOTE, BACKSLASH, COMMA, COLON, SPACE] = [
-  codeOf('"'),
-  codeOf('\\'),
-  codeOf(','),
-  codeOf(':'),
-  codeOf(' '),
-]
-const [OPEN_BRACKET, CLOSE_BRACKET, OPEN_BRACE, CLOSE_BRACE] = [
-  codeOf('['),
-  codeOf(']'),
-  codeOf('{'),
-  codeOf('}'),
-]
+const [QUOTE, BACKSLASH, COMMA, COLON, SPACE] = [0x22, 0x5c, 0x2c, 0x3a, 0x20]
+const [OPEN_BRACKET, CLOSE_BRACKET, OPEN_BRACE, CLOSE_BRACE] = [0x5b, 0x5d, 0x7b, 0x7d]
 const BYTE_ORDER_MARK = Buffer.from('\ufeff')
 
 /** Finds the end of one value. Invalid text ends early, so that a value that is cut off does not swallow those after it. */
@@ -39,9 +27,10 @@ export class JsonScanner {
     for (let at = start; at < chunk.length; at++) {
       const byte = chunk[at]!
       if (this.isInString) {
-        if (byte === NEWLINE) return at
-        this.isInString = this.#isEscaped || byte !== QUOTE
-        this.#isEscaped = !this.#isEscaped && byte === BACKSLASH
+        if (this.#isEscaped) this.#isEscaped = false
+        else if (byte === BACKSLASH) this.#isEscaped = true
+        else if (byte === QUOTE) this.isInString = false
+        else if (byte === NEWLINE) return at
         continue
       }
       if (byte === QUOTE) this.isInString = true

@@ -12,9 +12,8 @@ import type { CsvReader } from '../csv/csv-reader.ts'
 import { CliError } from '../program/cli-error.ts'
 import { createElementParser } from './array-element.ts'
 import { InputFile, openInput } from './input-file.ts'
-import { LAYOUT_HINT, requireText, requireWholeValue } from './input-format.ts'
+import { requireOneValue, requireText } from './input-format.ts'
 import { JsonSplitter, type JsonValue } from './json-splitter.ts'
-import { isJson } from './json-text.ts'
 import { CARRIAGE_RETURN, readLineBatches, NEWLINE } from './line-reader.ts'
 import { createNotices, type Notices } from './notices.ts'
 import { NO_ENCODERS, schemaNameOf } from './record-encoding.ts'
@@ -56,8 +55,6 @@ interface ReadState {
   lineNumber: number
   /** The encoding that the text was converted from; null if it is read as UTF-8. */
   convertedFrom: string | null
-  /** Set while the only line with text is an array of objects, which can be one record or several. */
-  onlyArrayLine?: number | null
 }
 
 export class RecordInput {
@@ -183,12 +180,6 @@ export class RecordInput {
       }
       for await (const group of readLineBatches(text, LINE_BYTES_MAX, this.#newline))
         yield this.#parseLines(group, pass)
-      if (typeof pass.onlyArrayLine === 'number')
-        throw badLineError(
-          pass.onlyArrayLine,
-          'is a JSON array, which can be one record or several',
-          LAYOUT_HINT,
-        )
     } catch (error) {
       throw toInputError(error, file, pass.lineNumber)
     }
@@ -239,11 +230,11 @@ export class RecordInput {
   *#parseLines(group: readonly Buffer[], pass: ReadState): Batch {
     const { lines, keySeparator } = this.#options
     const isPlain = lines === undefined && keySeparator === undefined && this.#encoding !== BINARY
+    const isChecked = this.#file !== null && !this.#isValidatingFile
     for (const bytes of group) {
       pass.lineNumber += 1
       const line = this.#encoding === BINARY ? bytes : this.#normalizeLine(bytes, pass)
-      if (isPlain) requireWholeValue(line, pass.lineNumber)
-      if (isPlain && this.#isValidatingFile && this.#encoders.value === null) trackOnlyArray(line, pass)
+      if (isPlain && !isChecked) requireOneValue(line, pass.lineNumber, this.#encoders.value !== null)
       const record = this.#parseRecord(line, pass.lineNumber)
       if (record !== null) yield record
     }
@@ -286,17 +277,9 @@ export class RecordInput {
   /** False for plain lines from a stream, because programs may pipe binary data on purpose. */
   #needsText(): boolean {
     const { json, jsonArray, jsonValues, csv } = this.#options
-    return (
-      this.#isValidatingFile || this.#encoding !== AUTO || (json ?? jsonArray ?? jsonValues ?? csv) === true
-    )
+    const hasFormat = (json ?? jsonArray ?? jsonValues ?? csv) === true
+    return this.#isValidatingFile || this.#encoding !== AUTO || hasFormat
   }
-}
-
-function trackOnlyArray(line: Buffer, pass: ReadState): void {
-  const text = pass.onlyArrayLine === null ? '' : line.toString().trim()
-  if (text === '') return
-  const isOnlyArray = pass.onlyArrayLine === undefined && /^\[\s*\{/.test(text) && isJson(text)
-  pass.onlyArrayLine = isOnlyArray ? pass.lineNumber : null
 }
 
 let isYoungGenerationLimited = false

@@ -119,18 +119,11 @@ const FIELDS = ['value', 'key', 'headers', 'partition', 'timestamp']
 const PRINTED_FIELDS = new Set(['topic', 'offset', 'type', 'decoded', 'checksums'])
 
 /** @throws CliError for a field that would be lost */
-function requireRecordFields(
-  fields: ReadonlyMap<string, string>,
-  isDecoded: boolean,
-  lineNumber: number,
-): void {
+function requireRecordFields(fields: Map<string, string>, isDecoded: boolean, lineNumber: number): void {
   // An application's object may also have a topic, a type or an offset beside its value.
-  const isPrinted =
-    (isDecoded ||
-      fields.has('headers') ||
-      fields.has('partition') ||
-      (fields.has('key') && fields.has('offset'))) &&
-    (fields.get('type') ?? '"record"') === '"record"'
+  const hasPlace = fields.has('partition') || (fields.has('key') && fields.has('offset'))
+  const isRecordType = (fields.get('type') ?? '"record"') === '"record"'
+  const isPrinted = (isDecoded || hasPlace || fields.has('headers')) && isRecordType
   for (const name of fields.keys()) {
     if (FIELDS.includes(name) || (isPrinted && PRINTED_FIELDS.has(name))) continue
     const meant = nearestName(name, FIELDS)
@@ -281,13 +274,8 @@ export function parseHeaders(
   return Array.from(jsonArrayElements(rawJson), (element, index) => {
     const header = given[index] as { key?: unknown; value?: unknown } | null
     if (typeof header?.key !== 'string') throw badLineError(lineNumber, 'has a header without "key"')
-    const other = Object.keys(header).find((name) => name !== 'key' && name !== 'value')
-    if (other !== undefined)
-      throw badLineError(
-        lineNumber,
-        `has a header with a field ${JSON.stringify(other)}`,
-        'A header has "key" and "value".',
-      )
+    if (Object.keys(header).some((name) => name !== 'key' && name !== 'value'))
+      throw badLineError(lineNumber, 'has a header with other fields than "key" and "value"')
     const text = new Map(jsonObjectEntries(element)).get('value') ?? ''
     return [header.key, parseBytesField(header.value ?? null, text, `header ${header.key}`, lineNumber)]
   })

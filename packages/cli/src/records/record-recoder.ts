@@ -159,21 +159,10 @@ export class RecordRecoder {
       here !== null && isEdited !== false && (topicEncoder ?? here).schemaId === here.schemaId
     const encoder = (prefersOwn ? await this.#ownEncoder(record, part, here) : null) ?? topicEncoder
     if (encoder !== null) {
-      if (isEdited === false || here === null)
-        notices.info(
-          `${part} recoded`,
-          `line ${line}: the ${part}'s schema id does not name its schema here, so "decoded.${part}" is encoded`,
-        )
       const result = this.#encode(encoder, part, decoded, line)
       return { ...result, keepsHeader: encoder !== topicEncoder }
     }
-    if (isEdited === true) this.#requireEncoder(part, line)
-    if (isEdited === null)
-      throw badLineError(
-        line,
-        `has a "decoded.${part}" that may have been edited, but no "checksums" and no schema to encode it with`,
-        `Register the subject ${this.#options.topic}-${part}, and leave out --raw. To copy the bytes, remove "decoded".`,
-      )
+    if (isEdited !== false) this.#requireEncoder(part, line)
     if (found !== null)
       notices.warn(
         `${part} copied`,
@@ -213,7 +202,7 @@ export class RecordRecoder {
     if (encoders[part] !== null) return encoders[part]
     throw badLineError(
       line,
-      `has an edited "decoded.${part}", but there is no schema to encode it with`,
+      `may have an edited "decoded.${part}", but there is no schema to encode it with`,
       `Register the subject ${topic}-${part}${part === 'value' ? ' or name one with --subject' : ''}, and leave out --raw. To copy the original bytes, remove "decoded".`,
     )
   }

@@ -88,7 +88,7 @@ test('an edited `value` is stored, unless `decoded` was edited in another way', 
 
 test('a line without checksums is rejected if it is not clear what was edited', async () => {
   const line = withoutChecksums(edit(dump))
-  expect(await load(other, false, line)).toMatchObject({ code: 1, bytes: '' })
+  expect(await load(other, false, line, ' --raw')).toMatchObject({ code: 1, bytes: '' })
   expect(
     await load(home, true, line.replace(/"value":\{"base64":.*?\}/, '"value":{"id":7,"cents":3}')),
   ).toMatchObject({

@@ -120,12 +120,6 @@ describe('a table without a schema', () => {
     },
   )
 
-  test('says that it takes the first line of a text table as the header', async () => {
-    expect((await readCsv('Ann,Berlin\nBob,Paris\n')).remarks).toMatch(
-      /line 1 is taken as the header.*--columns/,
-    )
-  })
-
   test.each([
     [
       'Ann,Berlin\nBob,Paris\nEve,Berlin\n',
@@ -137,9 +131,13 @@ describe('a table without a schema', () => {
     expect((await readCsv(content, '--header-line 1')).values).toHaveLength(2)
   })
 
-  test.each([CLEAN, 'name,type\nname,text\nid,int\n', 'true,predicted\ncat,dog\n'])(
-    'has no doubt about the header of %j',
-    async (content) => expect((await readCsv(content)).values).not.toEqual([]),
+  test.each([
+    CLEAN,
+    'fruit,colour\npear,green\n',
+    'name,type\nname,text\nid,int\n',
+    'true,predicted\ncat,dog\n',
+  ])('has no doubt about the header of %j', async (content) =>
+    expect((await readCsv(content)).values).not.toEqual([]),
   )
 
   test('accepts years as column names, and a first column without a name', async () => {

@@ -85,7 +85,6 @@ test.each([
   'id;name\n1;Ann\n',
   '{"a":1,"b":"{"}\n{"a":3,"b":4}\n',
   '[1,2]\n[3,4]\n',
-  '[{"a":1}]\n[{"a":2}]\n',
   '[INFO] [main] up\n[12:00] [main] down\n[1] {"a":1}\n',
   '{not json\n{"cut off\n',
 ])('without an option, %j stays lines', async (content) => {

@@ -106,7 +106,7 @@ describe('a line of JSON', () => {
     ['{"value":1,"topic":"hall/1"}', 'line 4 has a field "topic"'],
     ['{"value":1,"offset":2}', 'line 4 has a field "offset"'],
     ['{"value":1,"decoded":true}', 'line 4 has a field "decoded"'],
-    ['{"value":1,"headers":[{"key":"a","text":"b"}]}', 'line 4 has a header with a field "text"'],
+    ['{"value":1,"headers":[{"key":"a","text":"b"}]}', 'line 4 has a header with other fields'],
     ['{"value":1,"value":2}', 'line 4 has "value" twice'],
     ['{"value":{"base64":"this is no base64!"}}', 'line 4 has a value whose "base64" is not valid base64'],
     ['{"value":"cut \\ud83d"}', 'line 4 has a value with half a character'],
