@@ -1,7 +1,7 @@
 /**
  * Decides what `produce` stores for a key or value that is encoded already, as those in the output of `consume` are.
  *
- * Invariants: with `--subject`, the result is encoded with that subject. An edit of `decoded` is stored, or reported. Bytes that
+ * Invariants: with `--subject`, the result is encoded with that subject. An edit of `decoded` is stored, or is an error. Bytes that
  * nobody edited are copied, unless their schema id means something else here and the topic has a schema to encode them with.
  */
 import { asBuffer } from '@millrace/base'
@@ -101,11 +101,14 @@ export class RecordRecoder {
     const agree = [json, JSON.stringify(json)].some(
       (form) => form !== undefined && canonicalJson(form) === canonicalJson(decoded),
     )
-    const problem = `has a "${part}" and a "decoded.${part}" that disagree`
-    if (!agree && isDecodedEdited === true)
-      throw badLineError(line, `${problem}, and both were edited`, 'Remove one of them.')
-    if (!agree && isDecodedEdited === null)
-      this.#options.notices.warn(`${part} disagrees`, `line ${line} ${problem}; "${part}" is stored`)
+    if (!agree && isDecodedEdited !== false) {
+      const edits = isDecodedEdited === true ? ', and both were edited' : ''
+      throw badLineError(
+        line,
+        `has a "${part}" and a "decoded.${part}" that disagree${edits}`,
+        'Remove one of them.',
+      )
+    }
     return await this.#useBytes(record, given, line)
   }
 
@@ -156,22 +159,15 @@ export class RecordRecoder {
       here !== null && isEdited !== false && (topicEncoder ?? here).schemaId === here.schemaId
     const encoder = (prefersOwn ? await this.#ownEncoder(record, part, here) : null) ?? topicEncoder
     if (encoder !== null) {
-      if (isEdited === false || here === null)
-        notices.warn(
-          `${part} recoded`,
-          `line ${line}: the ${part}'s schema id does not name its schema here, so "decoded.${part}" is encoded`,
-        )
       const result = this.#encode(encoder, part, decoded, line)
       return { ...result, keepsHeader: encoder !== topicEncoder }
     }
-    if (isEdited === true) this.#requireEncoder(part, line)
-    if (isEdited === null || found !== null) {
-      const problem =
-        found === null
-          ? `"decoded.${part}" can't be checked for edits`
-          : `the ${part}'s schema id names another schema here`
-      notices.warn(`${part} copied`, `line ${line}: ${problem}; the bytes of "${part}" are stored`)
-    }
+    if (isEdited !== false) this.#requireEncoder(part, line)
+    if (found !== null)
+      notices.warn(
+        `${part} copied`,
+        `line ${line}: the ${part}'s schema id names another schema here; its bytes are stored`,
+      )
     return copy
   }
 
@@ -206,7 +202,7 @@ export class RecordRecoder {
     if (encoders[part] !== null) return encoders[part]
     throw badLineError(
       line,
-      `has an edited "decoded.${part}", but there is no schema to encode it with`,
+      `may have an edited "decoded.${part}", but there is no schema to encode it with`,
       `Register the subject ${topic}-${part}${part === 'value' ? ' or name one with --subject' : ''}, and leave out --raw. To copy the original bytes, remove "decoded".`,
     )
   }
