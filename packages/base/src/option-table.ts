@@ -108,6 +108,11 @@ export function text(byDefault?: string): Option<string, unknown> {
   return { ...custom('a string', (value) => typeof value === 'string'), default: byDefault }
 }
 
+/** An object whose keys are the caller's own, such as a topic's configs. */
+export function anyObject(expected = 'an object'): Option<object> {
+  return custom(expected, isObject)
+}
+
 export function callback(expected = 'a function'): Option<(...args: never[]) => unknown> {
   return custom(expected, (value) => typeof value === 'function')
 }
@@ -118,8 +123,8 @@ export function abortSignal(): Option<object> {
 }
 
 /** An object with options of its own. Their defaults need their own call of `applyDefaults`. */
-export function nested(table: AnyOptionTable, expected = 'an object'): Option<object> {
-  return { ...custom(expected, isObject), table }
+export function nested(table: AnyOptionTable, expected?: string): Option<object> {
+  return { ...anyObject(expected), table }
 }
 
 export function listOf<Item>(item: Option<Item>, expected = 'a list'): Option<readonly Item[]> {

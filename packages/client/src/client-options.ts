@@ -1,14 +1,19 @@
 /** The options that all clients share: addresses, security, timeouts and retries. */
 import {
+  anyObject,
   anything,
-  applyDefaults,
   assert,
   callback,
+  custom,
   describeUnknownOption,
+  either,
+  flag,
   int,
   INT_MAX,
+  nested,
   oneOf,
   text,
+  TLS_OPTIONS,
 } from '@millrace/base'
 import type {
   AnyOptionTable,
@@ -20,14 +25,14 @@ import type {
   TlsOptions,
 } from '@millrace/base'
 import type { FindBrokers } from './bootstrap.ts'
-import { checkOptions } from './check-options.ts'
+import { checkOptions, resolveOptions } from './check-options.ts'
 import type { Dial, Wire } from './cluster/link.ts'
 import type { ConnectionSharing } from './cluster/connection-sharing.ts'
 import { ConfigError } from './errors.ts'
 import type { ClientEvent } from './observe/client-event.ts'
-import type { Logger } from './observe/logger.ts'
+import { isLogger, type Logger } from './observe/logger.ts'
 import type { RetryPause } from './retry/retry-policy.ts'
-import type { SaslOptions } from './security/sasl-options.ts'
+import { SASL_OPTION, type SaslOptions } from './security/sasl-options.ts'
 
 /** Options that producer, consumer and admin client share. Only `bootstrap` is required. */
 export interface ClientOptions {
@@ -40,7 +45,7 @@ export interface ClientOptions {
    * plaintext, unless `bootstrap` begins with `SSL://` or `SASL_SSL://`.
    */
   readonly tls?: boolean | TlsOptions | undefined
-  /** kafkajs's name for `tls`. Options of `tls.connect` that `tls` lacks, such as `crl`, are ignored with a warning. */
+  /** kafkajs's name for `tls`. Options of `tls.connect` that `tls` lacks, such as `crl`, are rejected. */
   readonly ssl?: boolean | object | undefined
   /**
    * SASL authentication: `{ mechanism, username, password }` for `plain`, `scram-sha-256` and `scram-sha-512`, or
@@ -97,9 +102,9 @@ export interface ClientOptions {
 export const CLIENT_OPTIONS = {
   bootstrap: anything(),
   findBrokers: callback(),
-  tls: anything(),
+  tls: either(flag(), nested(TLS_OPTIONS, 'an object such as { ca }')),
   ssl: anything(),
-  sasl: anything(),
+  sasl: SASL_OPTION,
   clientId: text('millrace'),
   wire: oneOf(['auto', 'native', 'kafka'], 'auto'),
   connectTimeoutMs: int(1, INT_MAX, 10_000),
@@ -114,11 +119,11 @@ export const CLIENT_OPTIONS = {
   reconnectBackoffMs: int(0, INT_MAX, 50),
   reconnectBackoffMaxMs: int(0, INT_MAX, 1_000),
   metadataMaxAgeMs: int(1, INT_MAX, 300_000),
-  log: anything(),
+  log: custom<Logger>('a logger with the methods debug, info, warn and error', isLogger),
   onEvent: callback(),
-  env: anything(),
+  env: anyObject(),
   dial: callback(),
-  sharing: anything(),
+  sharing: anyObject(),
 } satisfies OptionTable<ClientOptions>
 
 /** `ClientOptions` with the defaults filled in. Secrets are left out, because applications may print a client. */
@@ -159,12 +164,9 @@ export function brokerTimeoutMs(requestTimeoutMs: number): number {
   return Math.ceil(requestTimeoutMs * BROKER_TIMEOUT_FRACTION)
 }
 
-/** @throws ConfigError naming the option and its bounds */
+/** Leaves unknown names to the client that owns the cluster, which has more options. @throws ConfigError for an invalid value */
 export function resolveClientOptions(options: ClientOptions): ResolvedClientOptions {
-  const resolved = applyDefaults(CLIENT_OPTIONS, options)
-  const { findBrokers, retryPause, onEvent } = options
-  checkOptions('Cluster', CLIENT_OPTIONS, { ...resolved, findBrokers, retryPause, onEvent })
-  return resolved
+  return resolveOptions('Cluster', CLIENT_OPTIONS, options, { ignored: Object.keys(options) })
 }
 
 /** The defaults, overridden by the options that are present and not undefined. */
@@ -181,7 +183,6 @@ export function withDefaults<Resolved extends object>(
 }
 
 /**
- * For the few calls in which an ignored option would do harm. All others use `warnOfUnknownOptions`.
  * @throws ConfigError that names the first unknown option
  */
 export function rejectUnknownOptions<Options>(

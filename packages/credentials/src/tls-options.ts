@@ -44,23 +44,6 @@ export interface TlsOptions {
   readonly ciphers?: string | undefined
 }
 
-export const TLS_OPTION_NAMES: readonly string[] = Object.keys({
-  ca: true,
-  caPassphrase: true,
-  cert: true,
-  key: true,
-  pfx: true,
-  passphrase: true,
-  keyPassphrase: true,
-  servername: true,
-  checkHostname: true,
-  checkServerIdentity: true,
-  rejectUnauthorized: true,
-  minVersion: true,
-  maxVersion: true,
-  ciphers: true,
-} satisfies Record<keyof TlsOptions, true>)
-
 /** The symbol from base's `kind.ts`, which this package can't import. It makes `instanceof` work across copies of a class. */
 const KIND: unique symbol = Symbol.for('millrace.kind')
 

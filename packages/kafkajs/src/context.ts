@@ -76,7 +76,8 @@ export class KafkaContext {
     return {
       bootstrap: typeof brokers === 'function' ? [] : validateBrokers(brokers),
       findBrokers: typeof brokers === 'function' ? () => resolveBrokers(brokers) : undefined,
-      clientId,
+      // kafkajs sends a null id as it is, which brokers treat as an empty one.
+      clientId: clientId ?? '',
       env: config.socketFactory ? withSocketFactory(this.env, config.socketFactory, config.ssl) : undefined,
       ssl: this.#ssl,
       sasl: this.#sasl,

@@ -1,5 +1,5 @@
 /** Translates kafkajs's `ssl` and `sasl` options. An unsupported setting is rejected, never ignored. */
-import { TLS_OPTION_NAMES } from '@millrace/base'
+import { TLS_OPTIONS } from '@millrace/base'
 import type { ClientOptions, PasswordLogin } from '@millrace/client'
 import { awsMechanism, toCustomSaslMechanism } from './authentication-provider.ts'
 import { KafkaJSNotImplemented } from './errors/error-classes.ts'
@@ -31,11 +31,12 @@ export function translateSsl(ssl: KafkaConfig['ssl']): ClientOptions['ssl'] {
   for (const [name, value] of Object.entries(ssl) as [string, unknown][]) {
     if (value === undefined || value === null || IGNORED_TLS_OPTIONS.includes(name)) continue
     const versions = name === 'secureProtocol' ? SECURE_PROTOCOLS.get(value) : undefined
-    if (versions === undefined && !TLS_OPTION_NAMES.includes(name))
+    if (versions === undefined && !Object.hasOwn(TLS_OPTIONS, name))
       throw new KafkaJSNotImplemented(
-        `ssl.${name} is not supported. These options are: ${TLS_OPTION_NAMES.join(', ')}`,
+        `ssl.${name} is not supported. These options are: ${Object.keys(TLS_OPTIONS).join(', ')}`,
       )
-    Object.assign(supported, versions ?? { [name]: value })
+    // In Node, every value but `false` turns the check on.
+    Object.assign(supported, versions ?? { [name]: name === 'rejectUnauthorized' ? value !== false : value })
   }
   return supported
 }

@@ -1,5 +1,19 @@
 /** How a producer batches, compresses and retries. */
-import { CLIENT_OPTION_NAMES, ConfigError, requireBetween, withDefaults } from '@millrace/client'
+import {
+  anything,
+  applyDefaults,
+  callback,
+  either,
+  flag,
+  int,
+  INT_MAX,
+  oneOf,
+  type OptionTable,
+  type OptionValues,
+  text,
+  withDefault,
+} from '@millrace/base'
+import { checkClientOptions, CLIENT_OPTIONS, ConfigError, requireBetween } from '@millrace/client'
 import type { ClientOptions, TracingOptions } from '@millrace/client'
 import type { PartitionerOption } from './partitioner/partitioner.ts'
 
@@ -78,92 +92,47 @@ export const COMPRESSIONS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const
 /** The codec that compresses a producer's batches. */
 export type Compression = (typeof COMPRESSIONS)[number]
 
-const PARTITIONERS = ['default', 'round-robin']
+const SENDING_OPTIONS = {
+  acks: oneOf([0, 1, 'all'], 'all'),
+  enableIdempotence: flag(true),
+  lingerMs: int(0, INT_MAX, 5),
+  batchBytes: int(1, 2 ** 30, 64 * 1024),
+  // The default is small enough that two full batches fit in one request.
+  batchBytesMax: int(1, 2 ** 30, 512_000),
+  bufferBytes: int(1024, Number.MAX_SAFE_INTEGER, 64 * 1024 * 1024),
+  maxBlockMs: int(1, INT_MAX, 60_000),
+  waitingRecordsMax: int(1, INT_MAX, 1_000_000),
+  requestBytesMax: int(1024, 2 ** 30, 1024 * 1024),
+  inFlightMax: int(1, 1_000, 5),
+  deliveryTimeoutMs: int(1, INT_MAX, 120_000),
+  compression: oneOf(COMPRESSIONS, 'none'),
+  partitioner: withDefault(either(oneOf(['default', 'round-robin']), callback()), 'default'),
+  allowAutoTopicCreation: flag(true),
+  transactionalId: text(),
+  transactionTimeoutMs: int(1, INT_MAX - 1, 60_000),
+  tracing: anything(),
+} satisfies OptionTable<Omit<ProducerOptions, keyof ClientOptions>>
 
-type NonSendingOption =
-  | keyof ClientOptions
-  | keyof TracingOptions
-  | 'transactionalId'
-  | 'transactionTimeoutMs'
-
-export type ResolvedProducerOptions = {
-  readonly [Key in Exclude<keyof ProducerOptions, NonSendingOption>]-?: NonNullable<ProducerOptions[Key]>
-}
-
-const DEFAULTS: ResolvedProducerOptions = {
-  acks: 'all',
-  enableIdempotence: true,
-  lingerMs: 5,
-  batchBytes: 64 * 1024,
-  // Small enough that two full batches fit in one request.
-  batchBytesMax: 512_000,
-  bufferBytes: 64 * 1024 * 1024,
-  maxBlockMs: 60_000,
-  waitingRecordsMax: 1_000_000,
-  requestBytesMax: 1024 * 1024,
-  inFlightMax: 5,
-  deliveryTimeoutMs: 120_000,
-  compression: 'none',
-  partitioner: 'default',
-  allowAutoTopicCreation: true,
-}
-
-export const PRODUCER_OPTION_NAMES: readonly string[] = [
-  ...CLIENT_OPTION_NAMES,
-  ...Object.keys({
-    tracing: true,
-    transactionalId: true,
-    transactionTimeoutMs: true,
-    ...DEFAULTS,
-  } satisfies Record<Exclude<keyof ProducerOptions, keyof ClientOptions>, unknown>),
-]
-
-const INT32_MAX = 2 ** 31 - 1
+export type ResolvedProducerOptions = OptionValues<typeof SENDING_OPTIONS, ProducerOptions>
 
 /** @throws ConfigError naming the option and what it accepts */
 export function resolveProducerOptions(options: ProducerOptions): ResolvedProducerOptions {
   if (typeof options !== 'object')
     throw new ConfigError("Producer takes options: new Producer({ bootstrap: '127.0.0.1:9092' })")
-  const idempotent = options.enableIdempotence ?? (options.acks ?? DEFAULTS.acks) === 'all'
-  const resolved = { ...withDefaults(adjustDefaultSizes(options), options), enableIdempotence: idempotent }
-  requireBetween('lingerMs', resolved.lingerMs, 0, INT32_MAX)
-  requireBetween('requestBytesMax', resolved.requestBytesMax, 1024, 2 ** 30)
-  requireBetween('batchBytesMax', resolved.batchBytesMax, 1, resolved.requestBytesMax)
-  requireBetween('batchBytes', resolved.batchBytes, 1, resolved.batchBytesMax)
-  requireBetween('bufferBytes', resolved.bufferBytes, resolved.requestBytesMax, Number.MAX_SAFE_INTEGER)
-  requireBetween('maxBlockMs', resolved.maxBlockMs, 1, INT32_MAX)
-  requireBetween('waitingRecordsMax', resolved.waitingRecordsMax, 1, INT32_MAX)
-  requireBetween('inFlightMax', resolved.inFlightMax, 1, 1_000)
-  requireBetween('deliveryTimeoutMs', resolved.deliveryTimeoutMs, 1, INT32_MAX)
-  if (![0, 1, 'all'].includes(resolved.acks)) {
-    throw new ConfigError(`acks must be 0, 1 or 'all', not ${JSON.stringify(resolved.acks)}`)
-  }
-  if (resolved.enableIdempotence && resolved.acks !== 'all') {
-    throw new ConfigError(`enableIdempotence needs acks: 'all', not ${JSON.stringify(resolved.acks)}`)
-  }
-  if (!COMPRESSIONS.includes(resolved.compression)) {
-    const known = COMPRESSIONS.join(', ')
-    throw new ConfigError(`compression must be one of ${known}, not ${JSON.stringify(resolved.compression)}`)
-  }
-  if (typeof resolved.partitioner !== 'function' && !PARTITIONERS.includes(resolved.partitioner)) {
-    const given = JSON.stringify(resolved.partitioner)
-    throw new ConfigError(`partitioner must be 'default', 'round-robin' or a function, not ${given}`)
-  }
-  return resolved
-}
-
-/** Adapts the default sizes to those given, so that setting one size does not require setting the others. */
-function adjustDefaultSizes({
-  requestBytesMax,
-  batchBytesMax,
-  batchBytes,
-}: ProducerOptions): ResolvedProducerOptions {
-  const ofRequest = requestBytesMax ?? DEFAULTS.requestBytesMax
-  const ofBatch = batchBytesMax ?? Math.min(ofRequest, Math.max(DEFAULTS.batchBytesMax, batchBytes ?? 0))
-  return {
-    ...DEFAULTS,
-    batchBytesMax: ofBatch,
-    batchBytes: Math.min(ofBatch, DEFAULTS.batchBytes),
-    bufferBytes: Math.max(ofRequest, DEFAULTS.bufferBytes),
-  }
+  checkClientOptions('Producer', { ...CLIENT_OPTIONS, ...SENDING_OPTIONS }, options)
+  const values = applyDefaults(SENDING_OPTIONS, options)
+  const { acks, requestBytesMax } = values
+  // The default sizes adapt to those given, so that setting one size does not require setting the others.
+  const {
+    enableIdempotence = acks === 'all',
+    batchBytesMax = Math.min(requestBytesMax, Math.max(values.batchBytesMax, values.batchBytes)),
+    batchBytes = Math.min(batchBytesMax, values.batchBytes),
+    bufferBytes = Math.max(requestBytesMax, values.bufferBytes),
+  } = options
+  requireBetween('batchBytesMax', batchBytesMax, 1, requestBytesMax)
+  requireBetween('batchBytes', batchBytes, 1, batchBytesMax)
+  requireBetween('bufferBytes', bufferBytes, requestBytesMax, Number.MAX_SAFE_INTEGER)
+  if (enableIdempotence && acks !== 'all')
+    throw new ConfigError(`enableIdempotence needs acks: 'all', not ${JSON.stringify(acks)}`)
+  return { ...values, enableIdempotence, batchBytesMax, batchBytes, bufferBytes }
 }

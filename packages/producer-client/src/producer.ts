@@ -8,10 +8,10 @@ import {
   addForeignMethods,
   BaseCluster,
   CALL_OPTIONS,
+  checkOptions,
   ClosedError,
   ConfigError,
   MessagingTracer,
-  warnOfUnknownOptions,
   withinScope,
 } from '@millrace/client'
 import type { CallOptions, Cluster, RawInput, TopicName } from '@millrace/client'
@@ -19,7 +19,7 @@ import { checkCompressionSupport, CompressionType } from '@millrace/record'
 import { trackOpenProducer } from './open-producers.ts'
 import { SendPipeline } from './send-pipeline.ts'
 import type { SendPipelineOptions } from './send-pipeline.ts'
-import { PRODUCER_OPTION_NAMES, resolveProducerOptions } from './producer-options.ts'
+import { resolveProducerOptions } from './producer-options.ts'
 import type { ProducerOptions, ResolvedProducerOptions } from './producer-options.ts'
 import type {
   ProducerRecord,
@@ -71,10 +71,6 @@ export class Producer {
   readonly #sendHandler: SendHandler
   readonly #tracer: MessagingTracer | null
   readonly #pipelineOptions: SendPipelineOptions
-  /**
-   * These options are validated at the first transaction, not in the constructor, so that invalid values don't break a program
-   * that never uses transactions.
-   */
   readonly #transactionOptions: TransactionOptions
   readonly #onClosed: (() => void) | undefined
   #transactions: TransactionRunner | null = null
@@ -90,13 +86,12 @@ export class Producer {
     if (problem !== null) throw new ConfigError(`compression ${this.#options.compression}: ${problem}`)
     const { allowAutoTopicCreation } = this.#options
     this.#cluster = new BaseCluster({ ...options, kind: 'producer', allowAutoTopicCreation })
-    warnOfUnknownOptions(this.#cluster.warnings, 'Producer', options, PRODUCER_OPTION_NAMES)
     this.#tracer = MessagingTracer.of(options, this.#cluster.options.clientId)
     this.#sendHandler = new SendHandler(this.#cluster, this.#options, this.#tracer)
     const pool = new BufferPool({ maxPooledBytes: this.#options.bufferBytes * POOLED_BUFFER_FRACTION })
     this.#pipelineOptions = { cluster: this.#cluster, options: this.#options, compression, pool }
-    const { transactionalId, transactionTimeoutMs, lingerMs } = options
-    this.#transactionOptions = { transactionalId, transactionTimeoutMs, lingerMs: lingerMs ?? undefined }
+    const { transactionalId, lingerMs } = options
+    this.#transactionOptions = { transactionalId, lingerMs }
     this.#pipeline = new SendPipeline({
       ...this.#pipelineOptions,
       adaptsLinger: typeof lingerMs !== 'number',
@@ -149,9 +144,9 @@ export class Producer {
   }
 
   /** Connects to the cluster now instead of at the first record. */
-  connect(options: CallOptions = {}): Promise<void> {
-    this.#checkCall('connect', options)
-    return this.#cluster.connect(this.#cluster.scope(options))
+  async connect(options: CallOptions = {}): Promise<void> {
+    checkOptions('connect', CALL_OPTIONS, options)
+    await this.#cluster.connect(this.#cluster.scope(options))
   }
 
   /**
@@ -226,10 +221,6 @@ export class Producer {
     return this.#schedules().cancel(this.#pipeline, topic, id, options)
   }
 
-  #checkCall(method: string, options: CallOptions): void {
-    warnOfUnknownOptions(this.#cluster.warnings, method, options, CALL_OPTIONS)
-  }
-
   #schedules(): ScheduleHandler {
     this.#scheduleHandler ??= new ScheduleHandler(
       this.#cluster,
@@ -263,7 +254,7 @@ export class Producer {
     options: CallOptions = {},
   ): Promise<Awaited<Result>> {
     if (this.#closing !== null) throw new ClosedError('producer')
-    this.#checkCall('transaction', options)
+    checkOptions('transaction', CALL_OPTIONS, options)
     // The casts are safe: `Transaction` has the same signatures as the producer.
     this.#transactions ??= new TransactionRunner(this.#pipelineOptions, this.#transactionOptions, {
       send: (pipeline, topic, record, limits) =>
@@ -279,9 +270,9 @@ export class Producer {
    * Sends all accepted records without lingering, and resolves when they are delivered or have failed. Failures go to
    * the calls that sent the records, not to `flush`.
    */
-  flush(options: CallOptions = {}): Promise<void> {
-    this.#checkCall('flush', options)
-    return this.#flush(options, () => this.#transactions?.drain())
+  async flush(options: CallOptions = {}): Promise<void> {
+    checkOptions('flush', CALL_OPTIONS, options)
+    await this.#flush(options, () => this.#transactions?.drain())
   }
 
   async #flush(
@@ -308,11 +299,11 @@ export class Producer {
    *
    * @throws TimeoutError if the flush did not succeed in time; the producer is closed anyway
    */
-  close(options: CallOptions = {}): Promise<void> {
-    this.#checkCall('close', options)
+  async close(options: CallOptions = {}): Promise<void> {
+    checkOptions('close', CALL_OPTIONS, options)
     this.#closing ??= this.#close(options)
     this.#sendHandler.close(this.#pipeline)
-    return this.#closing
+    await this.#closing
   }
 
   [Symbol.asyncDispose](): Promise<void> {

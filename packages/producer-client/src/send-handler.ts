@@ -4,9 +4,11 @@
  *
  * Must not know: brokers, the state of a transaction.
  */
+import { findOptionProblem } from '@millrace/base'
 import {
   abortable,
   CALL_OPTIONS,
+  checkOptions,
   ClosedError,
   Cluster,
   ConfigError,
@@ -14,7 +16,6 @@ import {
   MessagingTracer,
   rawTopic,
   schemaWaits,
-  warnOfUnknownOptions,
   withinScope,
 } from '@millrace/client'
 import type { CallOptions, RawInput, SchemaWait, Topic } from '@millrace/client'
@@ -87,7 +88,8 @@ export class SendHandler {
       return Promise.reject(
         new ConfigError('send takes one record: for a list, use sendMany(topic, records)'),
       )
-    if (options !== undefined) warnOfUnknownOptions(this.#cluster.warnings, 'send', options, CALL_OPTIONS)
+    const problem = options === undefined ? null : findOptionProblem('send', CALL_OPTIONS, options)
+    if (problem !== null) return Promise.reject(new ConfigError(problem))
     return this.#tracer === null
       ? this.#send(pipeline, topic, record, options)
       : this.#sendTraced(pipeline, this.#tracer, resolveTopic(topic), record, options)
@@ -101,7 +103,7 @@ export class SendHandler {
   ): Promise<SendManyResult> {
     if (!isIterable(records))
       throw new ConfigError(`sendMany takes a topic and a list of records: ${SEND_MANY_CALL}`)
-    warnOfUnknownOptions(this.#cluster.warnings, 'sendMany', options, { signal: true })
+    checkOptions('sendMany', { signal: CALL_OPTIONS.signal }, options)
     const typed = resolveTopic(topic)
     const send = (all: BulkRecords<Key, Value>): Promise<SendManyResult> =>
       this.#sendMany(pipeline, typed, all, options.signal)
@@ -225,7 +227,7 @@ export class SendHandler {
     this.#roundTripCheck.onRecord(topic, key, value, check)
     const givenHeaders = record.headers ?? null
     let headers = givenHeaders === null ? undefined : encodeHeaders(givenHeaders, name)
-    if (record.retry !== undefined) headers = withJobRetry(headers, record.retry, this.#cluster.warnings)
+    if (record.retry !== undefined) headers = withJobRetry(headers, record.retry)
     if (ids !== undefined) {
       headers &&= ids.stripSchemaHeaders(headers)
       const fields = { key, value }
@@ -365,8 +367,7 @@ export function encodeForLater(
   const { key, value, headers } = copyRecordBytes({
     key: encodeField(typed.key, givenKey, 'key', name),
     value: encodeField(typed.value, record.value, 'value', name),
-    headers:
-      record.retry === undefined ? ownHeaders : withJobRetry(ownHeaders, record.retry, cluster?.warnings),
+    headers: record.retry === undefined ? ownHeaders : withJobRetry(ownHeaders, record.retry),
   })
   const partition = record.partition === undefined ? undefined : validatePartition(record.partition)
   const encoded = {

@@ -1,14 +1,24 @@
 /** Creates serdes that keep their schemas in a registry. Schema ids are cached per client session, not here. */
 import type { DescMessage, MessageInitShape, MessageShape } from '@bufbuild/protobuf'
-import { isSimulating } from '@millrace/base'
 import {
+  anyObject,
+  anything,
+  int,
+  INT_MAX,
+  isSimulating,
+  listOf,
+  nested,
+  type OptionTable,
+  text,
+  TLS_OPTIONS,
+} from '@millrace/base'
+import {
+  checkOptions,
   ConfigError,
+  JSON_OPTIONS,
   jsonSerde,
   registeredSerde,
-  requireBetween,
   SerdeWarnings,
-  warnOfUnknownOptions,
-  warnProcess,
 } from '@millrace/client'
 import type {
   Cluster,
@@ -37,7 +47,7 @@ import { clusterTransport } from './registry-transport.ts'
 import { SchemaRegistration } from './schema-registration.ts'
 import { codecFormat, validatorFormat } from './serde-format.ts'
 import type { SerdeFormat } from './serde-format.ts'
-import { resolveSubjectOptions, SUBJECT_OPTION_NAMES } from './subject-options.ts'
+import { resolveSubjectOptions, SUBJECT_OPTIONS } from './subject-options.ts'
 import type { SubjectOptions } from './subject-options.ts'
 
 /** Options of a `SchemaRegistry`. */
@@ -57,8 +67,9 @@ export interface RegistryJsonOptions extends SubjectOptions, JsonOptions, JsonSc
   readonly references?: Readonly<Record<string, object | boolean | string>> | undefined
 }
 
-/** Other libraries' names for our options, for the warning about an unknown one. */
+/** Other libraries' names for our options, for the error about an unknown one. */
 const OTHER_NAMES = {
+  url: 'host endpoint uri baseUrl baseURL baseURLs schemaRegistryUrl',
   autoRegister: 'autoRegisterSchemas',
   normalize: 'normalizeSchemas',
   subject: 'subjectNameStrategy subjectNameStrategyType keySubjectNameStrategy valueSubjectNameStrategy',
@@ -66,26 +77,32 @@ const OTHER_NAMES = {
   auth: 'basicAuthCredentials basicAuthUserInfo bearerAuthCredentials',
 }
 const HTTP_OPTION_NAMES = ['auth', 'headers', 'tls'] as const
-const OPTION_NAMES = [
-  ...Object.keys({ url: true, auth: true, headers: true, tls: true, requestTimeoutMs: true } satisfies Record<
-    Exclude<keyof SchemaRegistryOptions, keyof SubjectOptions>,
-    true
-  >),
-  ...SUBJECT_OPTION_NAMES,
-]
-const JSON_OPTIONS: Record<Exclude<keyof RegistryJsonOptions, keyof SubjectOptions>, true> = {
-  references: true,
-  async: true,
-  bigNumbers: true,
-  allowNaN: true,
-  title: true,
-  libraryOptions: true,
-}
-const SERDE_OPTION_NAMES = {
-  avro: Object.keys({ references: true } satisfies Record<keyof AvroOptions<[]>, true>),
-  protobuf: [],
-  json: Object.keys(JSON_OPTIONS),
-  generic: [],
+const REGISTRY_OPTIONS = {
+  ...SUBJECT_OPTIONS,
+  url: anything(),
+  auth: nested(
+    { username: anything(), password: anything(), token: anything() },
+    '{ username, password } or { token }',
+  ),
+  headers: anyObject(),
+  tls: nested(TLS_OPTIONS),
+  requestTimeoutMs: int(1, INT_MAX),
+} satisfies OptionTable<SchemaRegistryOptions>
+const AVRO_OPTIONS = { ...SUBJECT_OPTIONS, references: listOf(anything()) } satisfies OptionTable<
+  AvroOptions & SubjectOptions
+>
+const REGISTRY_JSON_OPTIONS = {
+  ...SUBJECT_OPTIONS,
+  ...JSON_OPTIONS,
+  references: anyObject(),
+  title: text(),
+  libraryOptions: anyObject(),
+} satisfies OptionTable<RegistryJsonOptions>
+const SERDE_OPTIONS = {
+  avro: AVRO_OPTIONS,
+  protobuf: SUBJECT_OPTIONS,
+  json: REGISTRY_JSON_OPTIONS,
+  generic: {},
 }
 
 /**
@@ -102,17 +119,15 @@ export class SchemaRegistry {
   readonly #http: HttpTransport | null
   readonly #requestTimeoutMs: number | undefined
   readonly #defaults: SubjectOptions
-  readonly #warnings = new SerdeWarnings()
   readonly #sessions = new WeakMap<Cluster, RegistrySession>()
 
   /** @throws ConfigError */
   constructor(options: SchemaRegistryOptions = {}) {
-    const warn = warnOfOption(this.#warnings)
-    checkOptions(options, warn)
+    checkRegistryOptions(options)
     const { url } = options
     this.#http = url === undefined ? null : new HttpTransport({ ...options, url })
     this.#requestTimeoutMs = options.requestTimeoutMs
-    this.#defaults = resolveSubjectOptions(options, warn)
+    this.#defaults = resolveSubjectOptions(options)
   }
 
   /** Creates an Avro serde. Its type is inferred from an inline or `as const` schema. @throws ConfigError */
@@ -174,23 +189,15 @@ export class SchemaRegistry {
   }
 
   #createSerde<Out, In>(
-    method: keyof typeof SERDE_OPTION_NAMES,
+    method: keyof typeof SERDE_OPTIONS,
     given: SubjectOptions,
     createFormat: (warn: Warn) => SerdeFormat<Out, In>,
   ): Serde<Out, In> {
+    checkOptions(`registry.${method}`, SERDE_OPTIONS[method], given, { otherNames: OTHER_NAMES })
     const warnings = new SerdeWarnings()
     const format = createFormat(warnings.warn)
-    const warn = warnOfOption(warnings)
-    warnOfUnknownOptions(
-      { warn: (_, message) => warn(message) },
-      `registry.${method}`,
-      given,
-      [...SERDE_OPTION_NAMES[method], ...SUBJECT_OPTION_NAMES],
-      OTHER_NAMES,
-    )
-    const options = resolveSubjectOptions(given, warn, this.#defaults)
+    const options = resolveSubjectOptions(given, this.#defaults)
     const sessionOf = (cluster: Cluster): RegistrySession => {
-      this.#warnings.reportTo(cluster.warnings)
       warnings.reportTo(cluster.warnings)
       return this.#sessionOf(cluster)
     }
@@ -209,33 +216,13 @@ export class SchemaRegistry {
   }
 }
 
-/** A wrong option is reported at once, because no client may ever use the serde, and again to each client's log. */
-function warnOfOption(warnings: SerdeWarnings): Warn {
-  return (message) => {
-    warnProcess(message)
-    warnings.warn(message)
-  }
-}
-
-function checkOptions(options: SchemaRegistryOptions, warn: Warn): void {
+function checkRegistryOptions(options: SchemaRegistryOptions): void {
   if (typeof options !== 'object' || options === null || options instanceof URL)
     throw new ConfigError("SchemaRegistry takes an object: new SchemaRegistry({ url: 'http://host:8081' })")
-  // Ignoring an address, such as another library's `host`, would send schemas to the wrong registry.
-  const address = Object.entries(options).find(
-    ([name, value]) =>
-      !OPTION_NAMES.includes(name) &&
-      (/url|uri$|host|endpoint/i.test(name) || /^https?:/.test(typeof value === 'string' ? value : '')),
-  )
-  if (address !== undefined && options.url === undefined)
-    throw new ConfigError(`SchemaRegistry has no option ${address[0]}: did you mean url?`)
-  const warnings = { warn: (_: string, message: string) => warn(message) }
-  warnOfUnknownOptions(warnings, 'SchemaRegistry', options, OPTION_NAMES, OTHER_NAMES)
-  warnOfUnknownOptions(warnings, 'auth', options.auth, { username: true, password: true, token: true })
+  checkOptions('SchemaRegistry', REGISTRY_OPTIONS, options, { otherNames: OTHER_NAMES })
   const forHttp = HTTP_OPTION_NAMES.find((name) => options[name] !== undefined)
   if (forHttp !== undefined && options.url === undefined)
     throw new ConfigError(
       `${forHttp} needs url. Without url, SchemaRegistry uses each client's own connections and credentials`,
     )
-  if (options.requestTimeoutMs !== undefined)
-    requireBetween('requestTimeoutMs', options.requestTimeoutMs, 1, 2 ** 31 - 1)
 }

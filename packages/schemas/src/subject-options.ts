@@ -1,5 +1,6 @@
 /** The subject name strategies, and the options for registering a producer's schema. */
-import { ConfigError, requireBetween, type Warn } from '@millrace/client'
+import { callback, either, flag, int, INT_MAX, oneOf, type OptionTable } from '@millrace/base'
+import { ConfigError } from '@millrace/client'
 import type { LocalSchema } from './payload-codec.ts'
 
 /** Where a schema is used. */
@@ -38,22 +39,21 @@ export interface SubjectOptions {
   readonly latestCompatibilityStrict?: boolean | undefined
 }
 
-export const SUBJECT_OPTION_NAMES = Object.keys({
-  subject: true,
-  autoRegister: true,
-  normalize: true,
-  allowMisreads: true,
-  useLatestVersion: true,
-  useSchemaId: true,
-  latestCompatibilityStrict: true,
-} satisfies Record<keyof SubjectOptions, true>) as readonly (keyof SubjectOptions)[]
+export const SUBJECT_OPTIONS = {
+  subject: either(
+    oneOf(['topic', 'record', 'topic-record']),
+    callback("a function such as () => 'my-subject'"),
+  ),
+  autoRegister: flag(),
+  normalize: flag(),
+  allowMisreads: flag(),
+  useLatestVersion: flag(),
+  useSchemaId: int(1, INT_MAX),
+  latestCompatibilityStrict: flag(),
+} satisfies OptionTable<SubjectOptions>
 
-/** @throws ConfigError */
-export function resolveSubjectOptions(
-  given: SubjectOptions,
-  warn: Warn,
-  defaults: SubjectOptions = {},
-): SubjectOptions {
+/** @param defaults the registry's options, if `given` are those of a serde @throws ConfigError */
+export function resolveSubjectOptions(given: SubjectOptions, defaults: SubjectOptions = {}): SubjectOptions {
   // A serde's own choice of a schema replaces the registry's whole choice.
   const hasOwnChoice =
     given.autoRegister === true || (given.useLatestVersion ?? given.useSchemaId) !== undefined
@@ -65,27 +65,19 @@ export function resolveSubjectOptions(
     allowMisreads = defaults.allowMisreads,
     latestCompatibilityStrict = defaults.latestCompatibilityStrict,
   } = given
-  if (typeof subject !== 'function' && ![undefined, 'topic', 'record', 'topic-record'].includes(subject))
+  if (given.autoRegister === true && (useLatestVersion === true || useSchemaId !== undefined))
     throw new ConfigError(
-      "subject must be 'topic', 'record', 'topic-record', or a function such as () => 'my-subject'",
+      `${useSchemaId === undefined ? 'useLatestVersion' : 'useSchemaId'} registers nothing, but autoRegister is true: remove one of them`,
     )
-  for (const [name, value] of Object.entries({
+  return {
+    subject,
     autoRegister,
     normalize,
     allowMisreads,
-    useLatestVersion,
     latestCompatibilityStrict,
-  }))
-    if (value !== undefined && typeof value !== 'boolean')
-      throw new ConfigError(`${name} must be true or false`)
-  if (useSchemaId !== undefined) requireBetween('useSchemaId', useSchemaId, 1, 2 ** 31 - 1)
-  const options = { subject, autoRegister, normalize, allowMisreads, latestCompatibilityStrict }
-  if (given.autoRegister !== true) return { ...options, useLatestVersion, useSchemaId }
-  if (useLatestVersion === true || useSchemaId !== undefined)
-    warn(
-      `${useSchemaId === undefined ? 'useLatestVersion' : 'useSchemaId'} is ignored, because autoRegister is true: remove one of them`,
-    )
-  return options
+    useLatestVersion,
+    useSchemaId,
+  }
 }
 
 /** @throws ConfigError */

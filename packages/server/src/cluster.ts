@@ -9,19 +9,26 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import {
+  anyObject,
+  anything,
+  applyDefaults,
+  flag,
   formatBootstrapServers,
   httpSettingsForNode,
+  int,
+  INT_MAX,
   type ListeningRole,
   type Logger,
   nodeSettings,
+  type OptionTable,
   planRoles,
-  warnOfUnknownOptions,
+  text,
 } from '@millrace/base'
 import { silentLog } from '@millrace/base/node'
 import { REMOVE_TREE } from '@millrace/base/node/platform'
 import type { ClusterAddresses } from './cluster-addresses.ts'
 import type { ProcessRole } from './config/node-roles.ts'
-import { loadSettings, PROCESS_WARNINGS, TEST_SETTINGS } from './embedded-server.ts'
+import { checkStartOptions, loadSettings, TEST_SETTINGS } from './embedded-server.ts'
 import type { RunningNode } from './node/node.ts'
 import { AddressInUseError, StartupError } from './startup/startup-error.ts'
 
@@ -42,6 +49,16 @@ export interface ClusterOptions {
   /** Receives the log lines. By default nothing is logged. */
   readonly log?: Logger
 }
+
+const CLUSTER_OPTIONS = {
+  controllers: int(0, INT_MAX, 3),
+  brokers: int(0, INT_MAX, 3),
+  data: text(),
+  settings: anyObject(),
+  schemaRegistry: flag(),
+  settingsByNode: anyObject(),
+  log: anything(),
+} satisfies OptionTable<ClusterOptions>
 
 /** A broker or controller of a `RunningCluster`. */
 export interface ClusterNode {
@@ -88,22 +105,9 @@ const PORT_ATTEMPTS_MAX = 5
  * @throws StartupError
  */
 export async function startCluster(options: ClusterOptions = {}): Promise<RunningCluster> {
-  warnOfUnknownOptions(PROCESS_WARNINGS, 'startCluster', options, {
-    controllers: true,
-    brokers: true,
-    data: true,
-    settings: true,
-    schemaRegistry: true,
-    settingsByNode: true,
-    log: true,
-  })
-  const { controllers = 3, brokers = 3, data, log = silentLog } = options
-  for (const [name, count] of Object.entries({ brokers, controllers }))
-    if (!Number.isInteger(count) || count < 0)
-      throw new StartupError(
-        'CONFIG_INVALID',
-        `${name} must be a whole number from 0 on, not ${String(count)}`,
-      )
+  checkStartOptions('startCluster', CLUSTER_OPTIONS, options)
+  const { brokers, controllers } = applyDefaults(CLUSTER_OPTIONS, options)
+  const { data, log = silentLog } = options
   const roles = planRoles({ brokers, controllers })
   const ids = roles.map(({ id }) => id)
   const withRegistry = roles.flatMap(({ id, role }) =>

@@ -6,7 +6,17 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { escapeControls, type Logger, ONE_THREAD_SETTINGS, warnOfUnknownOptions } from '@millrace/base'
+import {
+  anyObject,
+  type AnyOptionTable,
+  anything,
+  findOptionProblem,
+  flag,
+  type Logger,
+  ONE_THREAD_SETTINGS,
+  type OptionTable,
+  text,
+} from '@millrace/base'
 import { silentLog } from '@millrace/base/node'
 import { REMOVE_TREE } from '@millrace/base/node/platform'
 import type { LoadedConfig } from './config/load-config.ts'
@@ -30,17 +40,17 @@ export interface ServerOptions {
 }
 
 const SERVER_OPTIONS = {
-  settings: true,
-  configFile: true,
-  environment: true,
-  schemaRegistry: true,
-  log: true,
-}
+  settings: anyObject(),
+  configFile: text(),
+  environment: anyObject(),
+  schemaRegistry: flag(),
+  log: anything(),
+} satisfies OptionTable<ServerOptions>
 
-/** A mistake in the options goes to the process, because the option `log` is silent by default. */
-export const PROCESS_WARNINGS = {
-  warn: (_: string, message: string): void =>
-    process.emitWarning(escapeControls(message), { type: 'MillraceWarning' }),
+/** @throws StartupError for an unknown option or an invalid value */
+export function checkStartOptions(what: string, table: AnyOptionTable, options: object): void {
+  const problem = findOptionProblem(what, table, options)
+  if (problem !== null) throw new StartupError('CONFIG_INVALID', problem)
 }
 
 /**
@@ -49,7 +59,7 @@ export const PROCESS_WARNINGS = {
  * @throws StartupError when it cannot start: configuration, data directory, address
  */
 export async function startServer(options: ServerOptions): Promise<RunningServer> {
-  warnOfUnknownOptions(PROCESS_WARNINGS, 'startServer', options, SERVER_OPTIONS)
+  checkStartOptions('startServer', SERVER_OPTIONS, options)
   return await startFromConfig(await loadSettings(options), options)
 }
 
@@ -116,7 +126,7 @@ export function startEmbeddedServer<HasRegistry extends boolean | undefined = fa
   [HasRegistry] extends [true] ? RunningServer & { readonly schemaRegistryUrl: string } : RunningServer
 >
 export async function startEmbeddedServer(options: ServerOptions = {}): Promise<RunningServer> {
-  warnOfUnknownOptions(PROCESS_WARNINGS, 'startEmbeddedServer', options, SERVER_OPTIONS)
+  checkStartOptions('startEmbeddedServer', SERVER_OPTIONS, options)
   const given = await loadSettings(options, EMBEDDED_SETTINGS)
   if (given.explicit.has('log.dirs')) return await startFromConfig(given, options)
   const dir = mkdtempSync(join(tmpdir(), 'millrace-'))

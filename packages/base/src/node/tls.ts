@@ -1,10 +1,11 @@
 /** Dials with TLS. `node:tls` is loaded on first use, so that clients without TLS start faster. */
 import type { TcpNetConnectOpts } from 'node:net'
 import type { TLSSocket } from 'node:tls'
-import { TLS_OPTION_NAMES, type TlsOptions, TlsOptionsError } from '@millrace/credentials'
+import { type TlsOptions, TlsOptionsError } from '@millrace/credentials'
 import { serverCheckOptions, TlsCredentials } from '@millrace/credentials/node'
 import type { Endpoint } from '../env.ts'
-import { nearestName } from '../nearest-name.ts'
+import { findOptionProblem } from '../option-table.ts'
+import { TLS_OPTIONS } from '../tls-option-table.ts'
 import { platform } from './platform.ts'
 
 interface TlsConnector {
@@ -14,9 +15,9 @@ interface TlsConnector {
 }
 
 export function tlsConnector(options: TlsOptions): TlsConnector {
-  for (const name of Object.keys(options))
-    if (!TLS_OPTION_NAMES.includes(name)) throw createUnknownOptionError(name)
   if (!platform.appliesTlsOptions) return fixedTlsConnector(options)
+  const problem = findOptionProblem('tls', TLS_OPTIONS, options)
+  if (problem !== null) throw new TlsOptionsError(problem)
   if (options.ciphers !== undefined && !platform.appliesCipherLists)
     throw new TlsOptionsError(
       `${platform.runtime} does not enforce tls.ciphers: run this client with Node, or remove the option`,
@@ -45,10 +46,4 @@ function fixedTlsConnector(options: TlsOptions): TlsConnector {
   }
   const tls = process.getBuiltinModule('node:tls')
   return { connect: (socketOptions) => tls.connect(socketOptions), options: () => options }
-}
-
-function createUnknownOptionError(name: string): TlsOptionsError {
-  const nearest = nearestName(name, TLS_OPTION_NAMES)
-  const hint = nearest === null ? `there are ${TLS_OPTION_NAMES.join(', ')}` : `did you mean ${nearest}?`
-  return new TlsOptionsError(`tls has no option ${name}: ${hint}`)
 }

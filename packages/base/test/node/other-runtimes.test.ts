@@ -1,7 +1,7 @@
 /** The code that Bun, Deno and Cloudflare Workers run in place of Node's internals. test/platforms runs it on those runtimes. */
 import { Socket } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
-import { TLS_OPTION_NAMES, type TlsSettings } from '@millrace/credentials'
+import type { TlsSettings } from '@millrace/credentials'
 import { afterEach, expect, it, vi } from 'vitest'
 import { pretendWorkers } from '../../../../test/rig/pretend-workers.ts'
 import type { Conn, Endpoint } from '../../src/env.ts'
@@ -11,6 +11,7 @@ import { createDialFunction } from '../../src/node/net.ts'
 import { platform } from '../../src/node/platform.ts'
 import { serverNet } from '../../src/node/server-net.ts'
 import { tlsConnector } from '../../src/node/tls.ts'
+import { TLS_OPTIONS } from '../../src/tls-option-table.ts'
 
 function pretend(runtime: 'bun' | 'deno'): void {
   process.versions[runtime] = '9.0.0'
@@ -119,7 +120,7 @@ it("a client's cipher list is rejected under Deno, which would ignore it", () =>
 it('Cloudflare Workers accept only the TLS options that they enforce', () => {
   pretendWorkers()
   expect(() => tlsConnector({ ca: undefined, rejectUnauthorized: true, checkHostname: true })).not.toThrow()
-  for (const name of TLS_OPTION_NAMES)
+  for (const name of Object.keys(TLS_OPTIONS))
     expect(() => tlsConnector({ [name]: false })).toThrow(`Cloudflare Workers does not enforce tls.${name}:`)
 })
 

@@ -1,7 +1,8 @@
 /** ACLs as applications write them, with names where Kafka's protocol has numbers (KIP-140, KIP-290). */
+import { anything, type OptionTable } from '@millrace/base'
 import type { RequestInputOf } from '@millrace/protocol'
 import { ConfigError } from '../errors.ts'
-import { requireKnownFields } from './require-list.ts'
+import { requireFields } from './require-list.ts'
 
 /** In each of these lists, a name's index is its number in the protocol. */
 const RESOURCE_TYPES = [
@@ -83,11 +84,20 @@ export type AclFilter = { readonly [Field in Exclude<keyof Acl, 'patternType'>]?
   readonly patternType?: AclPatternType | 'match' | undefined
 }
 
-const FIELDS = ['principal', 'permission', 'operation', 'resourceType', 'resourceName', 'patternType', 'host']
+/** The functions below check the values. */
+const ACL_FIELDS = {
+  principal: anything(),
+  permission: anything(),
+  operation: anything(),
+  resourceType: anything(),
+  resourceName: anything(),
+  patternType: anything(),
+  host: anything(),
+} satisfies OptionTable<AclFilter>
 
 /** Fills in the defaults. @throws ConfigError */
 export function completeAcl(acl: NewAcl): Acl {
-  requireKnownFields('an ACL', acl, FIELDS)
+  requireFields('an ACL', ACL_FIELDS, acl)
   const {
     principal,
     operation,
@@ -138,7 +148,7 @@ export function decodeAcl(acl: EncodedAcl): Acl {
 
 /** @throws ConfigError for an unknown enum value or field. If it were ignored, the filter would select too much. */
 export function encodeAclFilter(filter: AclFilter): RequestInputOf<'DescribeAcls'> {
-  requireKnownFields('an ACL filter', filter, FIELDS)
+  requireFields('an ACL filter', ACL_FIELDS, filter)
   const { resourceType, patternType, operation, permissionType } = encodeEnums(filter)
   return {
     resourceTypeFilter: resourceType,

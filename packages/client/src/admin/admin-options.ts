@@ -1,4 +1,5 @@
-/** The options of each `Admin` method besides those of `CallOptions`, for warnings about unknown ones. */
+/** The options of each `Admin` method besides those of `CallOptions`. */
+import { anything, flag, int, INT_MAX, listOf, oneOf, type OptionTable, text } from '@millrace/base'
 import type { CallOptions } from '../retry/call-scope.ts'
 
 export interface ValidateOptions extends CallOptions {
@@ -11,41 +12,53 @@ export interface CreateTopicsOptions extends ValidateOptions {
   readonly ifNotExists?: boolean | undefined
 }
 
-/** The names in a method's last parameter that `CallOptions` lacks. */
+/** The options in a method's last parameter that `CallOptions` lacks. */
 type OwnOptions<Method> = Method extends (...parameters: infer Parameters) => unknown
   ? Required<Parameters> extends [...unknown[], infer Options]
-    ? Exclude<keyof NonNullable<Options>, keyof CallOptions>
+    ? Omit<NonNullable<Options>, keyof CallOptions>
     : never
   : never
 
-/** Requires an entry for each method of `Client` that has options of its own, with all of their names. */
+/** Requires a table for each method of `Client` that has options of its own. */
 export type OwnOptionsByMethod<Client> = {
-  readonly [Name in keyof Client as [OwnOptions<Client[Name]>] extends [never] ? never : Name]: Record<
-    OwnOptions<Client[Name]>,
-    true
-  >
+  readonly [
+    Name in keyof Client as [OwnOptions<Client[Name]>] extends [never]
+      ? never
+      : [keyof OwnOptions<Client[Name]>] extends [never]
+        ? never
+        : Name
+  ]: OptionTable<OwnOptions<Client[Name]>>
 }
 
+const VALIDATE_OPTIONS = { validateOnly: flag() } satisfies OptionTable<
+  Omit<ValidateOptions, keyof CallOptions>
+>
+const NODE_ID = int(0, INT_MAX)
+
 export const ADMIN_OPTIONS = {
-  createTopics: { validateOnly: true, ifNotExists: true },
-  createPartitions: { validateOnly: true, force: true },
-  alterPartitionReassignments: { allowReplicationFactorChange: true },
-  describeConfigs: { names: true, includeSynonyms: true },
-  alterConfigs: { validateOnly: true },
-  replaceConfigs: { validateOnly: true },
-  listOffsets: { isolationLevel: true },
-  listGroups: { broker: true },
-  describeGroups: { includeRaw: true },
-  listGroupOffsets: { type: true, includeNegative: true },
-  alterGroupOffsets: { type: true, allowNegative: true, metadata: true },
-  deleteGroupOffsets: { type: true },
-  listTransactions: { states: true, producerIds: true, olderThanMs: true },
-  describeCluster: { includeFenced: true },
-  upgradeFeatures: { validateOnly: true },
-  startScrub: { nodeId: true, topic: true },
-  describeScrub: { nodeId: true },
-  createAcls: { allowUnmatchable: true },
-  deleteScramUsers: { mechanisms: true },
-  alterClientQuotas: { validateOnly: true },
-  describeClientQuotas: { strict: true },
-} as const
+  createTopics: { ...VALIDATE_OPTIONS, ifNotExists: flag() },
+  createPartitions: { ...VALIDATE_OPTIONS, force: flag() },
+  alterPartitionReassignments: { allowReplicationFactorChange: flag() },
+  describeConfigs: { names: listOf(text()), includeSynonyms: flag() },
+  alterConfigs: VALIDATE_OPTIONS,
+  replaceConfigs: VALIDATE_OPTIONS,
+  listOffsets: { isolationLevel: oneOf(['read_committed', 'read_uncommitted']) },
+  listGroups: { broker: NODE_ID },
+  describeGroups: { includeRaw: flag() },
+  listGroupOffsets: { type: text(), includeNegative: flag() },
+  alterGroupOffsets: { type: text(), allowNegative: flag(), metadata: text() },
+  deleteGroupOffsets: { type: text() },
+  listTransactions: {
+    states: listOf(text(), "a list such as ['Ongoing']"),
+    producerIds: listOf(int(0, Number.MAX_SAFE_INTEGER)),
+    olderThanMs: int(0, Number.MAX_SAFE_INTEGER),
+  },
+  describeCluster: { includeFenced: flag() },
+  upgradeFeatures: VALIDATE_OPTIONS,
+  startScrub: { nodeId: NODE_ID, topic: anything() },
+  describeScrub: { nodeId: NODE_ID },
+  createAcls: { allowUnmatchable: flag() },
+  deleteScramUsers: { mechanisms: anything() },
+  alterClientQuotas: VALIDATE_OPTIONS,
+  describeClientQuotas: { strict: flag() },
+}

@@ -1,6 +1,6 @@
 /** The admin client: topics, configs, offsets, security and the cluster itself. Each method is one operation with its retries. */
-import { warnOfUnknownOptions } from '@millrace/base'
-import { CLIENT_OPTION_NAMES, type ClientOptions } from '../client-options.ts'
+import { checkOptions } from '../check-options.ts'
+import { checkClientOptions, CLIENT_OPTIONS, type ClientOptions } from '../client-options.ts'
 import { Cluster } from '../cluster/cluster.ts'
 import { listOffsets } from '../cluster/list-offsets.ts'
 import type { FoundOffset, IsolationLevel, OffsetQuery } from '../cluster/list-offsets.ts'
@@ -83,54 +83,54 @@ export class Admin {
   readonly #cluster: Cluster
 
   constructor(options: ClientOptions) {
+    checkClientOptions('Admin', CLIENT_OPTIONS, options)
     this.#cluster = new Cluster({ ...options, allowAutoTopicCreation: false })
-    warnOfUnknownOptions(this.#cluster.warnings, 'Admin', options, CLIENT_OPTION_NAMES)
     addKafkajsMethods(Admin, (admin) => admin.#cluster)
     this.#cluster.requestGuard?.guardAsyncMethods(this, Admin)
   }
 
   /** Connects to the cluster now instead of at the first call. */
-  connect(options: CallOptions = {}): Promise<void> {
-    return this.#cluster.connect(this.#scope('connect', options))
+  async connect(options: CallOptions = {}): Promise<void> {
+    return await this.#cluster.connect(this.#scope('connect', options))
   }
 
   /**
    * Creates topics, and resolves once the brokers know them.
    * @throws BrokerError TOPIC_ALREADY_EXISTS, INVALID_PARTITIONS, INVALID_REPLICATION_FACTOR, INVALID_CONFIG, …
    */
-  createTopics(
+  async createTopics(
     topics: readonly WithTopicRef<NewTopic, 'name'>[],
     options: CreateTopicsOptions = {},
   ): Promise<CreatedTopic[]> {
     const named = withTopicNames(topics, 'name')
-    return createTopics(this.#cluster, named, options, this.#scope('createTopics', options))
+    return await createTopics(this.#cluster, named, options, this.#scope('createTopics', options))
   }
 
   /** Deletes topics. @throws BrokerError UNKNOWN_TOPIC_OR_PARTITION */
-  deleteTopics(names: readonly TopicRef[], options: CallOptions = {}): Promise<void> {
-    return deleteTopics(this.#cluster, toTopicNames(names), this.#scope('deleteTopics', options))
+  async deleteTopics(names: readonly TopicRef[], options: CallOptions = {}): Promise<void> {
+    return await deleteTopics(this.#cluster, toTopicNames(names), this.#scope('deleteTopics', options))
   }
 
   /** All topics, sorted by name. */
-  listTopics(options: CallOptions = {}): Promise<TopicListing[]> {
-    return listTopics(this.#cluster, this.#scope('listTopics', options))
+  async listTopics(options: CallOptions = {}): Promise<TopicListing[]> {
+    return await listTopics(this.#cluster, this.#scope('listTopics', options))
   }
 
   /** Each topic's partitions with their leader, replicas and ISR, in the order of `names`. */
-  describeTopics(names: readonly TopicRef[], options: CallOptions = {}): Promise<TopicDescription[]> {
-    return describeTopics(this.#cluster, toTopicNames(names), this.#scope('describeTopics', options))
+  async describeTopics(names: readonly TopicRef[], options: CallOptions = {}): Promise<TopicDescription[]> {
+    return await describeTopics(this.#cluster, toTopicNames(names), this.#scope('describeTopics', options))
   }
 
   /**
    * Adds partitions. Keys then hash differently, so one key's old and new records may be in different partitions.
    * @throws MillraceError KEYS_WOULD_MOVE for a compacted topic that has records, unless `force` is true
    */
-  createPartitions(
+  async createPartitions(
     topics: readonly WithTopicRef<NewPartitions, 'name'>[],
     options: ValidateOptions & { readonly force?: boolean | undefined } = {},
   ): Promise<void> {
     const scope = this.#scope('createPartitions', options)
-    return createPartitions(this.#cluster, withTopicNames(topics, 'name'), options, scope)
+    return await createPartitions(this.#cluster, withTopicNames(topics, 'name'), options, scope)
   }
 
   /**
@@ -142,12 +142,12 @@ export class Admin {
    * const lagging = replicas.filter(({ lag }) => (lag ?? 0) > 0)
    * ```
    */
-  describeReplicas(
+  async describeReplicas(
     topics: readonly TopicRef[] | null,
     options: CallOptions = {},
   ): Promise<ReplicaDescriptions> {
     const scope = this.#scope('describeReplicas', options)
-    return describeReplicas(this.#cluster, topics && toTopicNames(topics), scope)
+    return await describeReplicas(this.#cluster, topics && toTopicNames(topics), scope)
   }
 
   /**
@@ -155,12 +155,13 @@ export class Admin {
    * none, even if that loses acknowledged records. `partitions`: null for all that need an election.
    * @throws BrokerError PREFERRED_LEADER_NOT_AVAILABLE, ELIGIBLE_LEADERS_NOT_AVAILABLE, UNKNOWN_TOPIC_OR_PARTITION
    */
-  electLeaders(
+  async electLeaders(
     type: ElectionType,
     partitions: readonly WithTopicRef<TopicPartition>[] | null,
     options: CallOptions = {},
   ): Promise<ElectionOutcome[]> {
-    return electLeaders(this.#cluster, type, withTopicNames(partitions), this.#scope('electLeaders', options))
+    const scope = this.#scope('electLeaders', options)
+    return await electLeaders(this.#cluster, type, withTopicNames(partitions), scope)
   }
 
   /**
@@ -174,63 +175,63 @@ export class Admin {
    * @throws BrokerError INVALID_REPLICA_ASSIGNMENT, NO_REASSIGNMENT_IN_PROGRESS, UNKNOWN_TOPIC_OR_PARTITION. With
    * `allowReplicationFactorChange: false` also INVALID_REPLICATION_FACTOR, or UNSUPPORTED_VERSION before Kafka 4.1.
    */
-  alterPartitionReassignments(
+  async alterPartitionReassignments(
     reassignments: readonly WithTopicRef<PartitionReassignment>[],
     options: CallOptions & { readonly allowReplicationFactorChange?: boolean } = {},
   ): Promise<void> {
     const { allowReplicationFactorChange = true } = options
     const scope = this.#scope('alterPartitionReassignments', options)
     const named = withTopicNames(reassignments)
-    return alterPartitionReassignments(this.#cluster, named, allowReplicationFactorChange, scope)
+    return await alterPartitionReassignments(this.#cluster, named, allowReplicationFactorChange, scope)
   }
 
   /** Reassignments in progress, sorted by topic and partition. `partitions`: null for all. */
-  listPartitionReassignments(
+  async listPartitionReassignments(
     partitions: readonly WithTopicRef<TopicPartition>[] | null = null,
     options: CallOptions = {},
   ): Promise<OngoingReassignment[]> {
     const scope = this.#scope('listPartitionReassignments', options)
-    return listPartitionReassignments(this.#cluster, withTopicNames(partitions), scope)
+    return await listPartitionReassignments(this.#cluster, withTopicNames(partitions), scope)
   }
 
   /** The configuration of topics, brokers or groups, with the source of each value. */
-  describeConfigs(
+  async describeConfigs(
     resources: readonly WithTopicRef<ConfigResource, 'name'>[],
     options: DescribeConfigsOptions = {},
   ): Promise<ConfigDescription[]> {
     const scope = this.#scope('describeConfigs', options)
-    return describeConfigs(this.#cluster, withTopicNames(resources, 'name'), options, scope)
+    return await describeConfigs(this.#cluster, withTopicNames(resources, 'name'), options, scope)
   }
 
   /**
    * Changes the named configs and leaves the others as they are (KIP-339). Kafka before 2.3 can only replace all
    * configs of a topic or broker, so the client reads them first; a concurrent change is then lost.
    */
-  alterConfigs(
+  async alterConfigs(
     alterations: readonly WithTopicRef<ConfigAlteration, 'name'>[],
     options: ValidateOptions = {},
   ): Promise<void> {
     const scope = this.#scope('alterConfigs', options)
     const named = withTopicNames(alterations, 'name')
-    return alterConfigs(this.#cluster, named, options.validateOnly ?? false, scope)
+    return await alterConfigs(this.#cluster, named, options.validateOnly ?? false, scope)
   }
 
   /** Sets all configs of each resource in one step. Configs that are not named return to their defaults. */
-  replaceConfigs(
+  async replaceConfigs(
     replacements: readonly WithTopicRef<ConfigReplacement, 'name'>[],
     options: ValidateOptions = {},
   ): Promise<void> {
     const { validateOnly = false } = options
     const scope = this.#scope('replaceConfigs', options)
-    return replaceConfigs(this.#cluster, withTopicNames(replacements, 'name'), validateOnly, scope)
+    return await replaceConfigs(this.#cluster, withTopicNames(replacements, 'name'), validateOnly, scope)
   }
 
   /** Deletes the records below each `before`. @throws BrokerError OFFSET_OUT_OF_RANGE if it is past the log end */
-  deleteRecords(
+  async deleteRecords(
     targets: readonly WithTopicRef<DeleteRecordsTarget>[],
     options: CallOptions = {},
   ): Promise<DeletedRecords[]> {
-    return deleteRecords(this.#cluster, withTopicNames(targets), this.#scope('deleteRecords', options))
+    return await deleteRecords(this.#cluster, withTopicNames(targets), this.#scope('deleteRecords', options))
   }
 
   /**
@@ -242,17 +243,19 @@ export class Admin {
    * const [end] = await admin.listOffsets([{ topic: 'flights', partition: 0, at: 'latest' }])
    * ```
    */
-  listOffsets(
+  async listOffsets(
     queries: readonly WithTopicRef<OffsetQuery>[],
     options: CallOptions & { readonly isolationLevel?: IsolationLevel | undefined } = {},
   ): Promise<FoundOffset[]> {
-    const scope = options.isolationLevel
-    return listOffsets(this.#cluster, withTopicNames(queries), this.#scope('listOffsets', options), scope)
+    const scope = this.#scope('listOffsets', options)
+    return await listOffsets(this.#cluster, withTopicNames(queries), scope, options.isolationLevel)
   }
 
   /** All groups, sorted by name. With `broker`, only the groups that the broker with this id coordinates. */
-  listGroups(options: CallOptions & { readonly broker?: number | undefined } = {}): Promise<GroupListing[]> {
-    return listGroups(this.#cluster, this.#scope('listGroups', options), options.broker)
+  async listGroups(
+    options: CallOptions & { readonly broker?: number | undefined } = {},
+  ): Promise<GroupListing[]> {
+    return await listGroups(this.#cluster, this.#scope('listGroups', options), options.broker)
   }
 
   /**
@@ -260,12 +263,12 @@ export class Admin {
    * @throws BrokerError GROUP_ID_NOT_FOUND; TOPIC_AUTHORIZATION_FAILED if a group of type `consumer` or `share` reads a
    * topic that the client may not describe
    */
-  describeGroups(
+  async describeGroups(
     groups: readonly string[],
     options: CallOptions & { readonly includeRaw?: boolean | undefined } = {},
   ): Promise<GroupDescription[]> {
     const scope = this.#scope('describeGroups', options)
-    return describeGroups(this.#cluster, groups, options.includeRaw ?? false, scope)
+    return await describeGroups(this.#cluster, groups, options.includeRaw ?? false, scope)
   }
 
   /**
@@ -275,29 +278,29 @@ export class Admin {
    * For a share group, these are the start offsets, and `share` has the lag. `includeNegative` adds −1 for partitions that
    * the group has not fetched from yet, or that the broker can't describe now.
    */
-  listGroupOffsets(
+  async listGroupOffsets(
     group: string,
     options: GroupOffsetOptions & { readonly includeNegative?: boolean | undefined } = {},
   ): Promise<CommittedOffset[]> {
-    return listOffsetsOfGroup(this.#cluster, group, options, this.#scope('listGroupOffsets', options))
+    return await listOffsetsOfGroup(this.#cluster, group, options, this.#scope('listGroupOffsets', options))
   }
 
   /**
    * Returns the `partitions` for which the group has a pending offset commit in an open transaction. A member that
    * starts to read one of them waits for that transaction (KIP-447). Kafka before 2.5 reports none.
    */
-  findPendingOffsets(
+  async findPendingOffsets(
     group: string,
     partitions: readonly WithTopicRef<TopicPartition>[],
     options: CallOptions = {},
   ): Promise<TopicPartition[]> {
     const scope = this.#scope('findPendingOffsets', options)
-    return findPendingOffsets(this.#cluster, group, withTopicNames(partitions), scope)
+    return await findPendingOffsets(this.#cluster, group, withTopicNames(partitions), scope)
   }
 
   /**
    * Sets a group's committed offsets. The group must have no members. The offsets −1 and −2, which kafkajs commits,
-   * leave the group without an offset. They cause a warning unless you pass `allowNegative`.
+   * leave the group without an offset. They are rejected unless you pass `allowNegative`.
    * The option `metadata` is stored with each offset; it is empty by default.
    *
    * Each offset gets its leader epoch, so that consumers notice a later loss of records (KIP-320). It is stored without
@@ -313,7 +316,7 @@ export class Admin {
    * @throws BrokerError UNKNOWN_MEMBER_ID while the group has members; NON_EMPTY_GROUP for a share group
    * @throws MillraceError `INCONSISTENT_TOPIC_ID` if an offset's `topicId` is that of an earlier topic of the same name
    */
-  alterGroupOffsets(
+  async alterGroupOffsets(
     group: string,
     offsets: readonly WithTopicRef<OffsetTarget>[],
     options: GroupOffsetOptions & {
@@ -322,7 +325,7 @@ export class Admin {
     } = {},
   ): Promise<void> {
     const scope = this.#scope('alterGroupOffsets', options)
-    return alterOffsetsOfGroup(this.#cluster, group, withTopicNames(offsets), options, scope)
+    return await alterOffsetsOfGroup(this.#cluster, group, withTopicNames(offsets), options, scope)
   }
 
   /**
@@ -330,13 +333,13 @@ export class Admin {
    * only for whole topics.
    * @throws BrokerError GROUP_SUBSCRIBED_TO_TOPIC; NON_EMPTY_GROUP for a share group
    */
-  deleteGroupOffsets(
+  async deleteGroupOffsets(
     group: string,
     partitions: readonly WithTopicRef<TopicPartition>[],
     options: GroupOffsetOptions = {},
   ): Promise<void> {
     const scope = this.#scope('deleteGroupOffsets', options)
-    return deleteOffsetsOfGroup(this.#cluster, group, withTopicNames(partitions), options, scope)
+    return await deleteOffsetsOfGroup(this.#cluster, group, withTopicNames(partitions), options, scope)
   }
 
   /**
@@ -344,51 +347,54 @@ export class Admin {
    * first, or they rejoin.
    * @throws BrokerError UNKNOWN_MEMBER_ID
    */
-  removeGroupMembers(
+  async removeGroupMembers(
     group: string,
     groupInstanceIds: readonly string[],
     options: CallOptions = {},
   ): Promise<void> {
     const scope = this.#scope('removeGroupMembers', options)
-    return removeGroupMembers(this.#cluster, group, groupInstanceIds, scope)
+    return await removeGroupMembers(this.#cluster, group, groupInstanceIds, scope)
   }
 
   /** Removes groups without members, with their offsets. @throws BrokerError NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND */
-  deleteGroups(groups: readonly string[], options: CallOptions = {}): Promise<void> {
-    return deleteGroups(this.#cluster, groups, this.#scope('deleteGroups', options))
+  async deleteGroups(groups: readonly string[], options: CallOptions = {}): Promise<void> {
+    return await deleteGroups(this.#cluster, groups, this.#scope('deleteGroups', options))
   }
 
   /** The transactional ids of all brokers, sorted, with the state of each. Needs Kafka 3.0. */
-  listTransactions(options: ListTransactionsOptions = {}): Promise<TransactionListing[]> {
-    return listTransactions(this.#cluster, options, this.#scope('listTransactions', options))
+  async listTransactions(options: ListTransactionsOptions = {}): Promise<TransactionListing[]> {
+    return await listTransactions(this.#cluster, options, this.#scope('listTransactions', options))
   }
 
   /** The latest transaction of each id, in the order of `ids`. Needs Kafka 3.0. @throws BrokerError TRANSACTIONAL_ID_NOT_FOUND */
-  describeTransactions(ids: readonly string[], options: CallOptions = {}): Promise<TransactionDescription[]> {
-    return describeTransactions(this.#cluster, ids, this.#scope('describeTransactions', options))
+  async describeTransactions(
+    ids: readonly string[],
+    options: CallOptions = {},
+  ): Promise<TransactionDescription[]> {
+    return await describeTransactions(this.#cluster, ids, this.#scope('describeTransactions', options))
   }
 
   /** The producers known to the partitions' leaders, with their open transactions, sorted by partition and producer id. */
-  describeProducers(
+  async describeProducers(
     partitions: readonly WithTopicRef<TopicPartition>[],
     options: CallOptions = {},
   ): Promise<ProducerDescription[]> {
     const scope = this.#scope('describeProducers', options)
-    return describeProducers(this.#cluster, withTopicNames(partitions), scope)
+    return await describeProducers(this.#cluster, withTopicNames(partitions), scope)
   }
 
   /** The transactions that block `read_committed` readers of these partitions, hanging ones included. Needs Kafka 3.0. */
-  findOpenTransactions(
+  async findOpenTransactions(
     partitions: readonly WithTopicRef<TopicPartition>[],
     options: CallOptions = {},
   ): Promise<OpenTransaction[]> {
     const scope = this.#scope('findOpenTransactions', options)
-    return findOpenTransactions(this.#cluster, withTopicNames(partitions), scope)
+    return await findOpenTransactions(this.#cluster, withTopicNames(partitions), scope)
   }
 
   /** Aborts the open transaction of each transactional id, and keeps its producer from starting another. */
-  fenceProducers(ids: readonly string[], options: CallOptions = {}): Promise<FencedProducer[]> {
-    return fenceProducers(this.#cluster, ids, this.#scope('fenceProducers', options))
+  async fenceProducers(ids: readonly string[], options: CallOptions = {}): Promise<FencedProducer[]> {
+    return await fenceProducers(this.#cluster, ids, this.#scope('fenceProducers', options))
   }
 
   /**
@@ -398,15 +404,15 @@ export class Admin {
    * @param transaction as `describeProducers` returns it
    * @throws BrokerError INVALID_PRODUCER_EPOCH, TRANSACTION_COORDINATOR_FENCED
    */
-  abortTransaction(transaction: WithTopicRef<TransactionToAbort>, options: CallOptions = {}): Promise<void> {
+  async abortTransaction(target: WithTopicRef<TransactionToAbort>, options: CallOptions = {}): Promise<void> {
     const scope = this.#scope('abortTransaction', options)
-    return abortTransaction(this.#cluster, withTopicNames([transaction])[0]!, scope)
+    return await abortTransaction(this.#cluster, withTopicNames([target])[0]!, scope)
   }
 
   /** Describes the cluster's id, controller and unfenced brokers. `includeFenced` adds the fenced brokers. */
-  describeCluster(options: DescribeClusterOptions = {}): Promise<ClusterDescription> {
+  async describeCluster(options: DescribeClusterOptions = {}): Promise<ClusterDescription> {
     const scope = this.#scope('describeCluster', options)
-    return describeCluster(this.#cluster, options.includeFenced ?? false, scope)
+    return await describeCluster(this.#cluster, options.includeFenced ?? false, scope)
   }
 
   /** All registered brokers, sorted by id. Includes fenced brokers if the cluster reports them. */
@@ -418,48 +424,52 @@ export class Admin {
    * Removes the registration of a broker that will not come back. Its replicas stay assigned to it, and stay offline.
    * @throws BrokerError BROKER_ID_NOT_REGISTERED
    */
-  unregisterBroker(id: number, options: CallOptions = {}): Promise<void> {
-    return unregisterBroker(this.#cluster, id, this.#scope('unregisterBroker', options))
+  async unregisterBroker(id: number, options: CallOptions = {}): Promise<void> {
+    return await unregisterBroker(this.#cluster, id, this.#scope('unregisterBroker', options))
   }
 
   /** The cluster's feature levels; empty if the broker has no feature levels. */
-  describeFeatures(options: CallOptions = {}): Promise<readonly FeatureDescription[]> {
-    return describeFeatures(this.#cluster, this.#scope('describeFeatures', options))
+  async describeFeatures(options: CallOptions = {}): Promise<readonly FeatureDescription[]> {
+    return await describeFeatures(this.#cluster, this.#scope('describeFeatures', options))
   }
 
   /**
    * Raises feature levels, all or none (KIP-584). Millrace can't undo this.
    * @throws BrokerError INVALID_UPDATE_VERSION for a lower level, or for one that some node can't read
    */
-  upgradeFeatures(upgrades: readonly FeatureUpgrade[], options: UpgradeFeaturesOptions = {}): Promise<void> {
+  async upgradeFeatures(
+    upgrades: readonly FeatureUpgrade[],
+    options: UpgradeFeaturesOptions = {},
+  ): Promise<void> {
     const scope = this.#scope('upgradeFeatures', options)
-    return upgradeFeatures(this.#cluster, upgrades, options.validateOnly ?? false, scope)
+    return await upgradeFeatures(this.#cluster, upgrades, options.validateOnly ?? false, scope)
   }
 
   /**
    * Starts checking logs for corruption, without waiting for the result. `nodeId` and `topic` narrow the check.
    * @throws MillraceError UNKNOWN_TOPIC_OR_PARTITION; UNSUPPORTED_VERSION with Kafka's brokers
    */
-  startScrub(
+  async startScrub(
     options: CallOptions & {
       readonly nodeId?: number | undefined
       readonly topic?: TopicRef | undefined
     } = {},
   ): Promise<ScrubDescription> {
     const action = { start: true, topic: topicNameOf(options.topic ?? null) }
-    return requestScrub(this.#cluster, action, options.nodeId, this.#scope('startScrub', options))
+    return await requestScrub(this.#cluster, action, options.nodeId, this.#scope('startScrub', options))
   }
 
   /** Returns the scrubber's progress and the corruption it has found, for every node or only for `nodeId`. */
-  describeScrub(
+  async describeScrub(
     options: CallOptions & { readonly nodeId?: number | undefined } = {},
   ): Promise<ScrubDescription> {
-    return requestScrub(this.#cluster, DESCRIBE_SCRUB, options.nodeId, this.#scope('describeScrub', options))
+    const scope = this.#scope('describeScrub', options)
+    return await requestScrub(this.#cluster, DESCRIBE_SCRUB, options.nodeId, scope)
   }
 
   /** The metadata quorum as its leader sees it. Waits while the controllers elect a leader. */
-  describeQuorum(options: CallOptions = {}): Promise<QuorumDescription> {
-    return describeQuorum(this.#cluster, this.#scope('describeQuorum', options))
+  async describeQuorum(options: CallOptions = {}): Promise<QuorumDescription> {
+    return await describeQuorum(this.#cluster, this.#scope('describeQuorum', options))
   }
 
   /**
@@ -472,16 +482,16 @@ export class Admin {
    * ```
    * @throws BrokerError DUPLICATE_VOTER; REQUEST_TIMED_OUT if it does not catch up; INVALID_REQUEST if it can't be reached
    */
-  addVoter(voter: NewVoter, options: CallOptions = {}): Promise<void> {
-    return addVoter(this.#cluster, voter, this.#scope('addVoter', options))
+  async addVoter(voter: NewVoter, options: CallOptions = {}): Promise<void> {
+    return await addVoter(this.#cluster, voter, this.#scope('addVoter', options))
   }
 
   /**
    * Removes a controller from the voters (KIP-853). It keeps following the quorum until it is stopped.
    * @throws BrokerError VOTER_NOT_FOUND if no voter has this id and directory id; INVALID_REQUEST if too few voters run
    */
-  removeVoter(voter: VoterKey, options: CallOptions = {}): Promise<void> {
-    return removeVoter(this.#cluster, voter, this.#scope('removeVoter', options))
+  async removeVoter(voter: VoterKey, options: CallOptions = {}): Promise<void> {
+    return await removeVoter(this.#cluster, voter, this.#scope('removeVoter', options))
   }
 
   /**
@@ -497,50 +507,50 @@ export class Admin {
    * @throws BrokerError SECURITY_DISABLED if the cluster has no authorizer, INVALID_REQUEST
    * @throws MillraceError UNSUPPORTED_VERSION if the cluster is too old to enforce an address range
    */
-  createAcls(
+  async createAcls(
     acls: readonly NewAcl[],
     options: CallOptions & { readonly allowUnmatchable?: boolean | undefined } = {},
   ): Promise<void> {
     const scope = this.#scope('createAcls', options)
-    return createAcls(this.#cluster, acls, options.allowUnmatchable ?? false, scope)
+    return await createAcls(this.#cluster, acls, options.allowUnmatchable ?? false, scope)
   }
 
   /** The ACLs that match the filter, sorted by principal and resource. @throws BrokerError SECURITY_DISABLED */
-  describeAcls(filter: AclFilter = {}, options: CallOptions = {}): Promise<Acl[]> {
-    return describeAcls(this.#cluster, filter, this.#scope('describeAcls', options))
+  async describeAcls(filter: AclFilter = {}, options: CallOptions = {}): Promise<Acl[]> {
+    return await describeAcls(this.#cluster, filter, this.#scope('describeAcls', options))
   }
 
   /**
    * Deletes the ACLs that match any filter. Pass an `Acl` to delete exactly that ACL, or `{}` to delete all.
    * @returns the deleted ACLs. After a retry, ACLs that an earlier attempt deleted are missing from the list.
    */
-  deleteAcls(filters: readonly AclFilter[], options: CallOptions = {}): Promise<Acl[]> {
-    return deleteAcls(this.#cluster, filters, this.#scope('deleteAcls', options))
+  async deleteAcls(filters: readonly AclFilter[], options: CallOptions = {}): Promise<Acl[]> {
+    return await deleteAcls(this.#cluster, filters, this.#scope('deleteAcls', options))
   }
 
   /** Creates SCRAM users or changes their passwords (KIP-554). Sends only hashes, computed off the main thread. */
-  setScramUsers(users: readonly ScramPassword[], options: CallOptions = {}): Promise<void> {
-    return setScramUsers(this.#cluster, users, this.#scope('setScramUsers', options))
+  async setScramUsers(users: readonly ScramPassword[], options: CallOptions = {}): Promise<void> {
+    return await setScramUsers(this.#cluster, users, this.#scope('setScramUsers', options))
   }
 
   /** Users in the order of `names`, or all users sorted by name. @throws BrokerError RESOURCE_NOT_FOUND */
-  describeScramUsers(
+  async describeScramUsers(
     names: readonly string[] | null = null,
     options: CallOptions = {},
   ): Promise<ScramUser[]> {
-    return describeScramUsers(this.#cluster, names, this.#scope('describeScramUsers', options))
+    return await describeScramUsers(this.#cluster, names, this.#scope('describeScramUsers', options))
   }
 
   /**
    * Deletes the users' passwords, by default for both mechanisms. Their ACLs and quotas stay.
    * @throws BrokerError RESOURCE_NOT_FOUND
    */
-  deleteScramUsers(
+  async deleteScramUsers(
     names: readonly string[],
     options: CallOptions & { readonly mechanisms?: readonly ScramMechanism[] | undefined } = {},
   ): Promise<void> {
     const scope = this.#scope('deleteScramUsers', options)
-    return deleteScramUsers(this.#cluster, names, options.mechanisms, scope)
+    return await deleteScramUsers(this.#cluster, names, options.mechanisms, scope)
   }
 
   /**
@@ -552,21 +562,21 @@ export class Admin {
    * ```
    * @throws BrokerError INVALID_REQUEST
    */
-  alterClientQuotas(alterations: readonly QuotaAlteration[], options: ValidateOptions = {}): Promise<void> {
+  async alterClientQuotas(changes: readonly QuotaAlteration[], options: ValidateOptions = {}): Promise<void> {
     const scope = this.#scope('alterClientQuotas', options)
-    return alterClientQuotas(this.#cluster, alterations, options.validateOnly ?? false, scope)
+    return await alterClientQuotas(this.#cluster, changes, options.validateOnly ?? false, scope)
   }
 
   /**
    * The quotas of the entities that match every component of `filter`. With `strict`, entities that have further
    * components are left out. Defaults are listed as entities of their own.
    */
-  describeClientQuotas(
+  async describeClientQuotas(
     filter: QuotaEntity = {},
     options: CallOptions & { readonly strict?: boolean | undefined } = {},
   ): Promise<ClientQuotas[]> {
     const scope = this.#scope('describeClientQuotas', options)
-    return describeClientQuotas(this.#cluster, filter, options.strict ?? false, scope)
+    return await describeClientQuotas(this.#cluster, filter, options.strict ?? false, scope)
   }
 
   /** Closes the connections; calls in progress reject. */
@@ -580,7 +590,7 @@ export class Admin {
   }
 
   #scope(method: keyof Admin & string, options: CallOptions): CallScope {
-    warnOfUnknownOptions(this.#cluster.warnings, method, options, { ...CALL_OPTIONS, ...OWN_OPTIONS[method] })
+    checkOptions(method, { ...CALL_OPTIONS, ...OWN_OPTIONS[method] }, options)
     return this.#cluster.scope(options)
   }
 }

@@ -1,5 +1,5 @@
 /** Reading and changing the configs of topics, brokers and groups. */
-import { type Endpoint, getOrInsert } from '@millrace/base'
+import { anyObject, type Endpoint, getOrInsert, listOf, type OptionTable, text } from '@millrace/base'
 import type { RequestInputOf, ResponseOf } from '@millrace/protocol'
 import type { Cluster } from '../cluster/cluster.ts'
 import { withVersionFallback } from '../cluster/older-brokers.ts'
@@ -10,7 +10,7 @@ import { resultOrError, runBatchOperation } from '../cluster/batch-operation.ts'
 import type { ItemOutcome } from '../cluster/batch-operation.ts'
 import { mergeConfigChanges, OPERATION, type ConfigChange } from './merge-config-changes.ts'
 import { applyConfigChanges } from './replace-configs.ts'
-import { requireList, warnOfUnknownFields } from './require-list.ts'
+import { requireFields, requireList } from './require-list.ts'
 
 /** The topic, broker or group that configs belong to, such as `{ type: 'topic', name: 'flights' }`. */
 export interface ConfigResource {
@@ -53,6 +53,15 @@ export interface ConfigAlteration extends ConfigResource {
   /** Elements removed from list-valued configs. */
   readonly subtract?: Readonly<Record<string, string>> | undefined
 }
+
+const ALTERATION_FIELDS = {
+  type: text(),
+  name: text(),
+  set: anyObject(),
+  remove: listOf(text()),
+  append: anyObject(),
+  subtract: anyObject(),
+} satisfies OptionTable<ConfigAlteration>
 
 export interface ConfigReplacement extends ConfigResource {
   /** The resource's complete set of configs, by name. Omitted configs return to their defaults. */
@@ -145,14 +154,7 @@ export async function alterConfigs(
   scope: CallScope,
 ): Promise<void> {
   requireList('alterConfigs', alterations, { type: 'topic', name: 'orders' })
-  warnOfUnknownFields(cluster.warnings, 'alterConfigs', alterations, {
-    type: true,
-    name: true,
-    set: true,
-    remove: true,
-    append: true,
-    subtract: true,
-  })
+  for (const item of alterations) requireFields('an item of alterConfigs', ALTERATION_FIELDS, item)
   const merged = [...Map.groupBy(alterations, resourceKey)].map(([key, ofResource]) => {
     const { type, name } = ofResource[0]!
     return { type, name, configs: mergeConfigChanges(key, ofResource.map(toConfigChanges)) }

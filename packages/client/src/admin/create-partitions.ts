@@ -1,12 +1,19 @@
 /** Adds partitions, unless that moves the keys of a compacted topic and so leaves outdated values in their old partitions. */
+import { anything, listOf, type OptionTable, text } from '@millrace/base'
 import type { Cluster } from '../cluster/cluster.ts'
 import { MillraceError } from '../errors.ts'
 import { listOffsets } from '../cluster/list-offsets.ts'
 import type { CallScope } from '../retry/call-scope.ts'
 import { describeConfigs } from './config-operations.ts'
 import { describeTopics } from './describe-topics.ts'
-import { requireList, TYPED_TOPIC_FIELDS, warnOfUnknownFields } from './require-list.ts'
+import { requireFields, requireList, TYPED_TOPIC_FIELDS, WHOLE_NUMBER } from './require-list.ts'
 import { type NewPartitions, requestPartitions } from './topic-operations.ts'
+
+const NEW_PARTITIONS_FIELDS = {
+  name: text(),
+  totalPartitions: WHOLE_NUMBER,
+  assignments: listOf(listOf(anything())),
+} satisfies OptionTable<NewPartitions>
 
 /** The errors of a lookup for which the broker rejects the new partitions too, with a better message. */
 const ALSO_REJECTED: readonly string[] = [
@@ -22,12 +29,8 @@ export async function createPartitions(
   scope: CallScope,
 ): Promise<void> {
   requireList('createPartitions', topics, { name: 'orders', totalPartitions: 6 })
-  warnOfUnknownFields(cluster.warnings, 'createPartitions', topics, {
-    ...TYPED_TOPIC_FIELDS,
-    name: true,
-    totalPartitions: true,
-    assignments: true,
-  })
+  for (const item of topics)
+    requireFields('an item of createPartitions', { ...NEW_PARTITIONS_FIELDS, ...TYPED_TOPIC_FIELDS }, item)
   if (options.force !== true) for (const topic of topics) await requireNoKeysMove(cluster, topic, scope)
   await requestPartitions(cluster, topics, options.validateOnly ?? false, scope)
 }

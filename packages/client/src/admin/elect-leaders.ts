@@ -7,7 +7,7 @@ import type { TopicPartition } from '../cluster/topic-partition.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import { splitIntoRequests } from '../cluster/request-chunks.ts'
 import { PartialFailureError } from '../cluster/batch-operation.ts'
-import { BrokerError } from '../errors.ts'
+import { BrokerError, ConfigError } from '../errors.ts'
 import type { RequiredAcls } from '../missing-acl.ts'
 import type { CallScope } from '../retry/call-scope.ts'
 import { requireArray } from './require-list.ts'
@@ -41,10 +41,8 @@ export async function electLeaders(
   scope: CallScope,
 ): Promise<ElectionOutcome[]> {
   requireArray('electLeaders', partitions ?? [], { topic: 'orders', partition: 0 })
-  if (!Object.hasOwn(ELECTION_TYPE, type)) {
-    const text = `electLeaders takes the type 'preferred' or 'unclean', and treats ${JSON.stringify(type)} as 'preferred'`
-    cluster.warnings.warn('option:electLeaders:type', text)
-  }
+  if (!Object.hasOwn(ELECTION_TYPE, type))
+    throw new ConfigError(`electLeaders takes the type 'preferred' or 'unclean', not ${JSON.stringify(type)}`)
   const chunkResults: ElectionResults[] = []
   for (const part of partitions === null ? [null] : splitIntoRequests(partitions))
     chunkResults.push(await sendElectLeaders(cluster, type, part, scope))

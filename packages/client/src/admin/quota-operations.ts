@@ -1,11 +1,12 @@
 /** Quotas of users and client ids (KIP-546). */
+import { either, oneOf, type OptionTable, text } from '@millrace/base'
 import type { ResponseOf } from '@millrace/protocol'
 import type { Cluster } from '../cluster/cluster.ts'
 import { resultOrError, runBatchOperation } from '../cluster/batch-operation.ts'
 import { ConfigError } from '../errors.ts'
 import type { CallScope } from '../retry/call-scope.ts'
 import { requireSuccess } from './quorum-operations.ts'
-import { requireKnownFields, requireList } from './require-list.ts'
+import { requireFields, requireList } from './require-list.ts'
 
 /**
  * The clients that a quota applies to. A null name selects the default quota, which is enforced separately for each user or
@@ -44,6 +45,12 @@ export interface QuotaAlteration {
 }
 
 const ENTITY_TYPES = { user: 'user', clientId: 'client-id', ip: 'ip' } as const
+const ENTITY_NAME = either(text(), oneOf([null]))
+const ENTITY_OPTIONS = {
+  user: ENTITY_NAME,
+  clientId: ENTITY_NAME,
+  ip: ENTITY_NAME,
+} satisfies OptionTable<QuotaEntity>
 const ENTITY_FIELDS = Object.keys(ENTITY_TYPES) as (keyof QuotaEntity)[]
 const MATCH_NAME = 0
 const MATCH_DEFAULT = 1
@@ -133,7 +140,7 @@ export async function describeClientQuotas(
 }
 
 function toEntityComponents(entity: QuotaEntity): EntityComponents {
-  requireKnownFields("a quota's entity", entity, ENTITY_FIELDS)
+  requireFields("a quota's entity", ENTITY_OPTIONS, entity)
   return ENTITY_FIELDS.flatMap((field) => {
     const entityName = entity[field]
     return entityName === undefined ? [] : [{ entityType: ENTITY_TYPES[field], entityName }]

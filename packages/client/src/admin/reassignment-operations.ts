@@ -10,9 +10,10 @@ import type { Cluster } from '../cluster/cluster.ts'
 import { splitIntoRequests } from '../cluster/request-chunks.ts'
 import { resultOrError, runBatchOperation } from '../cluster/batch-operation.ts'
 import type { ItemOutcome } from '../cluster/batch-operation.ts'
+import { ConfigError } from '../errors.ts'
 import type { CallScope } from '../retry/call-scope.ts'
 import { mayHaveTakenEffect } from '../retry/retry-policy.ts'
-import { requireArray, warnOfUnknownFields } from './require-list.ts'
+import { requireArray } from './require-list.ts'
 import { requireSuccess } from './quorum-operations.ts'
 
 export interface PartitionReassignment extends TopicPartition {
@@ -46,15 +47,11 @@ export async function alterPartitionReassignments(
     replicas: [1, 2],
   })
   const what = 'reassign partitions'
-  // An item without `replicas` cancels the reassignment. Warn about unknown fields in such an item, because one of them may be a
-  // misspelling of `replicas`. Items that have `replicas` are not checked, because they may come from the result of another call
-  // and have extra fields.
-  const incomplete = reassignments.filter(({ replicas }) => replicas === undefined)
-  warnOfUnknownFields(cluster.warnings, 'alterPartitionReassignments', incomplete, {
-    topic: true,
-    partition: true,
-    replicas: true,
-  })
+  // Other fields are no mistake, because an item may come from the result of another call.
+  if (reassignments.some(({ replicas }) => replicas === undefined))
+    throw new ConfigError(
+      'an item of alterPartitionReassignments needs replicas: a list of brokers, or null to cancel',
+    )
   const byName = new Map(reassignments.map((reassignment) => [partitionName(reassignment), reassignment]))
   /** Partitions that an earlier attempt may already have changed. */
   const tried = new Set<string>()

@@ -2,15 +2,14 @@
  * Validates list arguments of admin calls, because JavaScript callers may pass the shapes of another Kafka client. Also replaces
  * typed topics in them by their names.
  */
-import { warnOfUnknownOptions } from '@millrace/base'
-import { rejectUnknownOptions } from '../client-options.ts'
+import { type AnyOptionTable, anything, custom, isObject } from '@millrace/base'
+import { checkOptions } from '../check-options.ts'
 import { ConfigError } from '../errors.ts'
-import type { Warnings } from '../observe/warnings.ts'
 import { topicNameOf, type TopicRef } from '../serde/topic.ts'
 
 type ExampleItem = string | Readonly<Record<string, string | number | number[]>>
 
-/** Other libraries' names for our options, for the warning about an unknown one. */
+/** Other libraries' names for our options, for the error about an unknown one. */
 const OTHER_NAMES = {
   name: 'topic',
   totalPartitions: 'count partitions',
@@ -37,24 +36,18 @@ function createListError(method: string, example: ExampleItem): ConfigError {
   return new ConfigError(`${method} takes a list such as [${formatExample(example)}]`)
 }
 
-export function requireKnownFields(what: string, value: unknown, fields: readonly string[]): void {
-  if (typeof value !== 'object' || value === null || Array.isArray(value))
-    throw new ConfigError(`${what} must be an object: its fields are ${fields.join(', ')}`)
-  rejectUnknownOptions(what, value, fields)
+/** For an object that is required, unlike a call's options. @throws ConfigError */
+export function requireFields(what: string, table: AnyOptionTable, value: unknown): void {
+  if (!isObject(value))
+    throw new ConfigError(`${what} must be an object: its fields are ${Object.keys(table).join(', ')}`)
+  checkOptions(what, table, value, { otherNames: OTHER_NAMES })
 }
 
-/** An item may be a typed topic itself, or a copy with more fields: `{ ...orders, partitions: 6 }`. */
-export const TYPED_TOPIC_FIELDS = { key: true, value: true } as const
+/** A topic to create or grow may be a typed topic itself, or a copy with more fields: `{ ...orders, partitions: 6 }`. */
+export const TYPED_TOPIC_FIELDS = { key: anything(), value: anything() }
 
-/** Without this warning, a misspelled optional field would silently get its default. */
-export function warnOfUnknownFields<Item extends object>(
-  warnings: Warnings,
-  method: string,
-  items: readonly Item[],
-  fields: Readonly<Record<keyof NoInfer<Item>, true>>,
-): void {
-  for (const item of items) warnOfUnknownOptions(warnings, `an item of ${method}`, item, fields, OTHER_NAMES)
-}
+/** For a count whose bounds the brokers know. */
+export const WHOLE_NUMBER = custom<number>('a whole number', Number.isInteger)
 
 /** `Item`, with a topic's name or a typed topic in the field `Field`. */
 export type WithTopicRef<Item, Field extends string = 'topic'> = {

@@ -1,6 +1,6 @@
 /** Creates, deletes and lists topics, and adds partitions. */
 import type { Uuid } from '@millrace/base'
-import { nodeId } from '@millrace/base'
+import { anyObject, anything, listOf, nodeId, type OptionTable, text } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
 import type { RequestInputOf, ResponseOf } from '@millrace/protocol'
 import { brokerTimeoutMs } from '../client-options.ts'
@@ -10,7 +10,7 @@ import type { CallScope } from '../retry/call-scope.ts'
 import { resultOrError, runBatchOperation } from '../cluster/batch-operation.ts'
 import { mayHaveTakenEffect } from '../retry/retry-policy.ts'
 import { awaitTopicPropagation } from './topic-propagation.ts'
-import { requireList, TYPED_TOPIC_FIELDS, warnOfUnknownFields } from './require-list.ts'
+import { requireFields, requireList, TYPED_TOPIC_FIELDS, WHOLE_NUMBER } from './require-list.ts'
 
 /** A topic to create. */
 export interface NewTopic {
@@ -25,6 +25,14 @@ export interface NewTopic {
   /** Topic configs by Kafka's names, such as `{ 'retention.ms': '86400000' }`. */
   readonly configs?: Readonly<Record<string, string | null>> | undefined
 }
+
+const NEW_TOPIC_FIELDS = {
+  name: text(),
+  partitions: WHOLE_NUMBER,
+  replicationFactor: WHOLE_NUMBER,
+  assignments: listOf(listOf(anything())),
+  configs: anyObject(),
+} satisfies OptionTable<NewTopic>
 
 /** One topic in the result of `createTopics`. */
 export interface CreatedTopic {
@@ -130,14 +138,8 @@ export async function createTopics(
   scope: CallScope,
 ): Promise<CreatedTopic[]> {
   requireList('createTopics', topics, { name: 'orders' })
-  warnOfUnknownFields(cluster.warnings, 'createTopics', topics, {
-    ...TYPED_TOPIC_FIELDS,
-    name: true,
-    partitions: true,
-    replicationFactor: true,
-    assignments: true,
-    configs: true,
-  })
+  for (const item of topics)
+    requireFields('an item of createTopics', { ...NEW_TOPIC_FIELDS, ...TYPED_TOPIC_FIELDS }, item)
   const byName = new Map(topics.map((topic) => [topic.name, topic]))
   const names = topics.map((topic) => topic.name)
   const inDoubt = new InDoubtTopics()

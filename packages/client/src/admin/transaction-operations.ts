@@ -2,7 +2,6 @@
 import type { ProducerEpoch, ProducerId } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
 import type { ResponseOf } from '@millrace/protocol'
-import { requireBetween } from '../client-options.ts'
 import { requestByLeader } from '../cluster/by-leader.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import { findCoordinator } from '../cluster/find-coordinator.ts'
@@ -73,9 +72,6 @@ export async function listTransactions(
   { states = [], producerIds = [], olderThanMs }: ListTransactionsOptions,
   scope: CallScope,
 ): Promise<TransactionListing[]> {
-  requireList('the option states', states, 'Ongoing')
-  for (const id of producerIds) requireBetween('each of producerIds', id, 0, Number.MAX_SAFE_INTEGER)
-  if (olderThanMs !== undefined) requireBetween('olderThanMs', olderThanMs, 0, Number.MAX_SAFE_INTEGER)
   const request = {
     stateFilters: states,
     producerIdFilters: producerIds as readonly ProducerId[],

@@ -1,4 +1,5 @@
 /** Manages SCRAM credentials (KIP-554). A password never leaves the client: the cluster gets a salted hash. */
+import { anything, int, type OptionTable, text } from '@millrace/base'
 import type { ClientEnv } from '@millrace/base'
 import { saltOnThisThread } from '@millrace/credentials'
 import { ErrorCode } from '@millrace/protocol'
@@ -10,7 +11,7 @@ import { ConfigError } from '../errors.ts'
 import type { CallScope } from '../retry/call-scope.ts'
 import { mayHaveTakenEffect } from '../retry/retry-policy.ts'
 import { requireSuccess } from './quorum-operations.ts'
-import { requireKnownFields, requireList } from './require-list.ts'
+import { requireFields, requireList } from './require-list.ts'
 
 const MECHANISMS = {
   'scram-sha-256': { id: 1, hash: 'sha256' },
@@ -178,13 +179,18 @@ export async function describeScramUsers(
   })
 }
 
+const USER_FIELDS = {
+  name: text(),
+  password: text(),
+  mechanisms: anything(),
+  iterations: int(ITERATIONS_MIN, ITERATIONS_MAX),
+} satisfies OptionTable<ScramPassword>
+
 function validateScramPassword(user: ScramPassword): void {
-  requireKnownFields('a user', user, ['name', 'password', 'mechanisms', 'iterations'])
-  const { name, password, iterations = ITERATIONS_DEFAULT } = user
+  requireFields('a user', USER_FIELDS, user)
+  const { name, password } = user
   if (password === '' || password.includes('\0'))
     throw new ConfigError(`the password of ${name} is empty or has a zero byte: SASL cannot carry it`)
-  if (!Number.isInteger(iterations) || iterations < ITERATIONS_MIN || iterations > ITERATIONS_MAX)
-    throw new ConfigError(`iterations must be a whole number from ${ITERATIONS_MIN} to ${ITERATIONS_MAX}`)
 }
 
 function resolveMechanisms(given: readonly ScramMechanism[] = SCRAM_MECHANISMS): ScramMechanism[] {

@@ -13,7 +13,7 @@ import { AuthenticationError, BrokerError, ClosedError, ConfigError, ConnectionE
 import type { RequiredAcls } from '../missing-acl.ts'
 import type { ClientIdentity } from '../observe/client-event.ts'
 import { ClientEvents } from '../observe/client-events.ts'
-import { isLogger, toClientLog } from '../observe/logger.ts'
+import { toClientLog } from '../observe/logger.ts'
 import { Warnings } from '../observe/warnings.ts'
 import { abortable, createCallScope, delay } from '../retry/call-scope.ts'
 import type { CallOptions, CallScope } from '../retry/call-scope.ts'
@@ -119,15 +119,12 @@ export class BaseCluster {
     this.options = resolveClientOptions(options)
     this.retryPause = options.retryPause
     const given = options.env ?? createDefaultEnv()
-    const [log, errorField] = isLogger(options.log)
-      ? [options.log, 'err' as const]
-      : [given.log, 'error' as const]
+    const log = options.log ?? given.log
+    const errorField = options.log === undefined ? 'error' : 'err'
     const env = log === silentLog ? given : { ...given, log: toClientLog(log, errorField) }
     // Warnings go to `process.emitWarning` only if there is no logger. That never happens in a simulation, because a simulated
     // env has its own logger.
     this.warnings = new Warnings(env.log === silentLog ? null : env.log)
-    if (options.log !== undefined && log !== options.log)
-      this.warnings.warn('option:log', 'log is ignored: it needs the methods debug, info, warn and error')
     this.#security = new ClientSecurity(env, options, this.options, this.warnings)
     this.env = this.#security.createSecuredEnv()
     const { clientId, wire, connectTimeoutMs } = this.options

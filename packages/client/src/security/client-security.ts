@@ -1,5 +1,5 @@
 /** A client's TLS and SASL, for both its own connections and those of the heartbeat thread. */
-import { messageOf, OPTION_PHRASES, TlsOptionsError, warnOfUnknownOptions } from '@millrace/base'
+import { messageOf, OPTION_PHRASES, TlsOptionsError } from '@millrace/base'
 import type {
   ClientEnv,
   Endpoint,
@@ -21,7 +21,6 @@ import { isRetriable } from '../retry/retry-policy.ts'
 import { Credentials } from './credentials.ts'
 import { type CustomLogin, isCustomLogin, logInCustom } from './custom-login.ts'
 import { authenticateLink } from './authenticate-link.ts'
-import { SASL_OPTIONS } from './sasl-options.ts'
 import { SessionLink } from './session-link.ts'
 import { resolveTlsOption } from './ssl-option.ts'
 
@@ -52,7 +51,7 @@ export class ClientSecurity {
   constructor(env: ClientEnv, options: ClientOptions, timeouts: Timeouts, warnings: Warnings) {
     const { sasl } = options
     const protocol = bootstrapProtocol(options.bootstrap) ?? ''
-    const tls = resolveTlsOption(options, warnings) ?? protocol.endsWith('SSL')
+    const tls = resolveTlsOption(options) ?? protocol.endsWith('SSL')
     if (protocol.endsWith('SSL') && tls === false)
       throw new ConfigError(`bootstrap begins with ${protocol}://, but tls is false: leave out one of them`)
     if (protocol.startsWith('SASL') && sasl === undefined)
@@ -65,7 +64,6 @@ export class ClientSecurity {
     this.hasTls = tls !== false
     this.hasLogin = sasl !== undefined
     this.#hasCustomSasl = sasl !== undefined && isCustomLogin(sasl)
-    if (!this.#hasCustomSasl) warnOfUnknownOptions(warnings, 'sasl', sasl, SASL_OPTIONS)
     this.username =
       sasl !== undefined && 'username' in sasl && typeof sasl.username === 'string' ? sasl.username : null
     this.#hasCustomDial = options.dial !== undefined
@@ -203,8 +201,6 @@ export class ClientSecurity {
 }
 
 function createTlsDialler({ net }: ClientEnv, options: TlsOptions): TlsDialler {
-  if (typeof options !== 'object')
-    throw new ConfigError('tls must be true, false or an object such as { ca }')
   if (net.withTls === undefined) throw new ConfigError('the network of this env has no TLS: leave out tls')
   try {
     return net.withTls(options)

@@ -1,5 +1,7 @@
 /** The SASL options. Errors name the invalid option but never quote a value, which could be a misplaced secret. */
+import { anything, callback, custom, either, isObject, nested, type OptionTable, text } from '@millrace/base'
 import { ConfigError } from '../errors.ts'
+import { isCustomLogin } from './custom-login.ts'
 
 /** SASL authentication with a user name and password. */
 export interface PasswordLogin {
@@ -26,11 +28,22 @@ export interface BearerToken {
 /** SASL authentication, with a password or a token. */
 export type SaslOptions = PasswordLogin | TokenLogin
 
-export const SASL_OPTIONS: Readonly<Record<keyof PasswordLogin | keyof TokenLogin, true>> = {
-  mechanism: true,
-  username: true,
-  password: true,
-  token: true,
+const TOKEN_FUNCTION = 'a function that gives a token, such as `token: () => fetchToken()`'
+
+/** The mechanism decides which of the others are required, so `validateSaslOptions` checks it. */
+const SASL_OPTIONS = {
+  mechanism: anything(),
+  username: text(),
+  password: text(),
+  token: callback(TOKEN_FUNCTION),
+} satisfies OptionTable<PasswordLogin & Pick<TokenLogin, 'token'>>
+
+export const SASL_OPTION = {
+  ...either(
+    custom<object>('a custom mechanism', (value) => isObject(value) && isCustomLogin(value)),
+    nested(SASL_OPTIONS),
+  ),
+  expected: ['an object such as { mechanism, username, password }'],
 }
 
 const MECHANISMS = ['plain', 'scram-sha-256', 'scram-sha-512', 'oauthbearer'] as const
@@ -47,9 +60,7 @@ export function validateSaslOptions(options: SaslOptions): SaslOptions {
       password: requireStringOption(given, 'password'),
     }
   if (!('token' in options) || typeof options.token !== 'function')
-    throw new ConfigError(
-      'sasl.token must be a function that gives a token, such as `token: () => fetchToken()`',
-    )
+    throw new ConfigError(`sasl.token must be ${TOKEN_FUNCTION}`)
   return { mechanism, token: () => options.token() }
 }
 

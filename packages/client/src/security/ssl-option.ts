@@ -1,33 +1,31 @@
 /** Converts kafkajs's `ssl` option, which accepts any `tls.connect` options, to this client's narrower `tls` option. */
-import { TLS_OPTION_NAMES, warnOfUnknownOptions } from '@millrace/base'
+import { TLS_OPTIONS } from '@millrace/base'
 import type { TlsOptions } from '@millrace/base'
+import { checkOptions } from '../check-options.ts'
 import type { ClientOptions } from '../client-options.ts'
 import { ConfigError } from '../errors.ts'
-import type { Warnings } from '../observe/warnings.ts'
 
 /** @returns the TLS settings, from either `tls` or its alias `ssl` @throws ConfigError */
-export function resolveTlsOption(
-  { tls, ssl, sasl }: ClientOptions,
-  warnings: Warnings,
-): ClientOptions['tls'] {
-  if (!ssl) return tls
-  if (tls === undefined) return typeof ssl === 'object' ? sslToTlsOptions(ssl, warnings) : true
-  if (tls === false && sasl !== undefined)
-    throw new ConfigError('ssl asks for TLS, but tls is false: leave out tls, so that the login is encrypted')
-  warnings.warn('option:ssl', 'ssl is another name for tls. Both are given, so ssl is ignored')
+export function resolveTlsOption({ tls, ssl }: ClientOptions): ClientOptions['tls'] {
+  if (!ssl || ssl === tls) return tls
+  if (tls === undefined) return typeof ssl === 'object' ? sslToTlsOptions(ssl) : true
+  if (tls === false || typeof ssl === 'object')
+    throw new ConfigError('ssl is another name for tls, but the two differ: leave out one of them')
   return tls
 }
 
-function sslToTlsOptions(ssl: object, warnings: Warnings): TlsOptions {
-  warnOfUnknownOptions(warnings, 'ssl', ssl, TLS_OPTION_NAMES)
+function sslToTlsOptions(ssl: object): TlsOptions {
   const tls: Record<string, unknown> = {}
   for (const [name, value] of Object.entries(ssl)) {
-    if (!TLS_OPTION_NAMES.includes(name) || value === null || value === undefined || value === '') continue
+    if (value === null || value === undefined || value === '') continue
     Object.assign(
       tls,
-      name !== 'ca' && Array.isArray(value) ? unwrapSingleEntry(name, value) : { [name]: value },
+      ['cert', 'key', 'pfx'].includes(name) && Array.isArray(value)
+        ? unwrapSingleEntry(name, value)
+        : { [name]: value },
     )
   }
+  checkOptions('ssl', TLS_OPTIONS, tls)
   return tls
 }
 

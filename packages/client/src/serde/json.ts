@@ -4,9 +4,10 @@
  * and transformations applied. So a transforming schema (text to `Date`) works in both directions.
  */
 import type { JsonPath } from '@millrace/base'
-import { warnOfUnknownOptions } from '@millrace/base'
+import { flag, oneOf, type OptionTable } from '@millrace/base'
+import { checkOptions } from '../check-options.ts'
 import { ConfigError } from '../errors.ts'
-import { type BigNumbers, FlaggedJson, JsonDecoder } from './json-decoder.ts'
+import { FlaggedJson, JsonDecoder } from './json-decoder.ts'
 import { JsonEncoder } from './json-encoder.ts'
 import { convertIntegers, rejectsBigint } from './json-integers.ts'
 import { fieldName, fieldPattern, findPart, partAt } from './json-path.ts'
@@ -33,11 +34,12 @@ export interface JsonOptions {
   readonly allowNaN?: boolean | undefined
 }
 
-const OPTION_NAMES = Object.keys({ async: true, bigNumbers: true, allowNaN: true } satisfies Record<
-  keyof JsonOptions,
-  true
->)
-const BIG_NUMBERS: readonly (BigNumbers | undefined)[] = [undefined, 'bigint', 'string', 'round']
+export const JSON_OPTIONS = {
+  async: flag(),
+  bigNumbers: oneOf(['bigint', 'string', 'round']),
+  allowNaN: flag(),
+} satisfies OptionTable<JsonOptions>
+const OPTION_NAMES = Object.keys(JSON_OPTIONS)
 /** The `encode` and `decode` functions of the serdes that `json()` has made without any argument. */
 const plainFunctions = new WeakSet<object>()
 
@@ -67,8 +69,8 @@ export function json(first?: StandardSchema | JsonOptions, second?: JsonOptions)
     throw new ConfigError(
       `json() takes a Standard Schema or the options ${OPTION_NAMES.join(', ')}, but got an object with ${unknown}`,
     )
+  checkOptions('json', JSON_OPTIONS, options)
   const warnings = new SerdeWarnings(warnProcess)
-  warnOfUnknownOptions({ warn: (_, message) => warnings.warn(message) }, 'json', options ?? {}, OPTION_NAMES)
   const serde = withWarnings(jsonSerde(schema, options ?? {}, warnings.warn), warnings)
   // oxlint-disable-next-line typescript/unbound-method -- the functions only serve as keys
   if (schema === undefined && options === undefined) plainFunctions.add(serde.encode).add(serde.decode)
@@ -87,8 +89,6 @@ export function jsonSerde(
   options: JsonOptions,
   warn: Warn,
 ): Serde<unknown> {
-  if (!BIG_NUMBERS.includes(options.bigNumbers))
-    throw new ConfigError("bigNumbers must be 'bigint', 'string' or 'round'")
   const codec = new JsonCodec(schema, options, warn)
   if (schema === undefined)
     return { encode: (value) => codec.encode(value), decode: (stored) => codec.decodeUnchecked(stored) }

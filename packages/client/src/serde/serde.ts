@@ -3,8 +3,8 @@
  * producers and consumers through a typed topic. The formats are those of Kafka's own serializers of the same name, so
  * that other clients read what these wrote.
  */
-import { isBytes, readInt64, warnOfUnknownOptions, writeInt64 } from '@millrace/base'
-import { processWarnings } from '../observe/warnings.ts'
+import { flag, isBytes, readInt64, writeInt64 } from '@millrace/base'
+import { checkOptions } from '../check-options.ts'
 
 /**
  * `Out` is what consumers get, `In` is what producers pass; they differ only where a schema transforms.
@@ -77,7 +77,7 @@ export function int64(): Serde<number>
 /** Signed integer, 8 bytes, big-endian, as a `bigint` of the full range. */
 export function int64(options: { readonly bigint: true }): Serde<bigint>
 export function int64(options?: { readonly bigint: true }): Serde<number> | Serde<bigint> {
-  warnOfUnknownOptions(processWarnings, 'int64', options, { bigint: true })
+  checkOptions('int64', { bigint: flag() }, options)
   return options?.bigint === true ? bigInt64Serde : int64Serde
 }
 

@@ -2,8 +2,8 @@
  * Typed topics: a name together with the serdes of key and value. Declared once, shared by producers and consumers;
  * the compiler then checks what is sent and knows what is received.
  */
-import { TopicMap, warnOfUnknownOptions } from '@millrace/base'
-import { processWarnings } from '../observe/warnings.ts'
+import { anyObject, anything, type OptionTable, TopicMap } from '@millrace/base'
+import { checkOptions } from '../check-options.ts'
 import type { SkipOverloadIf } from '../skip-overload-if.ts'
 import { raw } from './serde.ts'
 import type { RawInput, Serde } from './serde.ts'
@@ -37,7 +37,12 @@ export interface TopicSerdes<Key, Value, KeyInput, ValueInput> {
 }
 
 /** `name` and `pattern` are there because the serdes may be those of another topic: `topic('copy', orders)`. */
-const TOPIC_OPTIONS = { key: true, value: true, name: true, pattern: true }
+const TOPIC_OPTIONS = {
+  key: anyObject('a serde, such as string()'),
+  value: anyObject('a serde, such as json()'),
+  name: anything(),
+  pattern: anything(),
+} satisfies OptionTable<Topic<unknown, unknown> & TypedPattern<unknown, unknown>>
 
 /** Declares the types of all topics that match a pattern, for `subscribe`, `run`, `runBatches` and `transform`. */
 export function topic<Key = Buffer | null, Value = Buffer | null, NameLength = undefined>(
@@ -69,7 +74,7 @@ export function topic(
   name: string | RegExp,
   serdes: TopicSerdes<unknown, unknown, never, never> = {},
 ): Topic<unknown, unknown, never, never> | TypedPattern<unknown, unknown> {
-  warnOfUnknownOptions(processWarnings, 'topic', serdes, TOPIC_OPTIONS)
+  checkOptions('topic', TOPIC_OPTIONS, serdes)
   const [key, value] = [serdes.key ?? raw(), serdes.value ?? raw()]
   return typeof name === 'object' ? { pattern: name, key, value } : { name, key, value }
 }

@@ -15,7 +15,7 @@ export async function alterPartitionReassignments(
   checkTopicList('topics', topics)
   for (const topic of topics) checkReassignment(topic)
   const moves = topics.flatMap(({ topic, partitionAssignment }) =>
-    partitionAssignment.map(({ partition, replicas }) => ({ topic, partition, replicas })),
+    partitionAssignment.map(({ partition, replicas }) => ({ topic, partition, replicas: replicas ?? null })),
   )
   const failures = await collectBrokerErrors(
     client.alterPartitionReassignments(moves),

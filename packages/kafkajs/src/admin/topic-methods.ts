@@ -156,7 +156,7 @@ export async function createPartitions(
   const wanted = topicPartitions.map(({ topic, count, assignments }) => ({
     name: topic,
     totalPartitions: parseOptionalInt(count) ?? count,
-    assignments: assignments?.length === 0 ? undefined : assignments,
+    assignments: assignments?.length ? assignments : undefined,
   }))
   await client.createPartitions(wanted, { validateOnly: Boolean(validateOnly), force: true })
   return undefined as never

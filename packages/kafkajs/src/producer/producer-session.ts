@@ -3,7 +3,7 @@
  *
  * Invariant: the calls for one topic reach the writer in the order in which they were made.
  */
-import { getOrInsert } from '@millrace/base'
+import { getOrInsert, INT_MAX } from '@millrace/base'
 import { BrokerError, type TopicMetadata } from '@millrace/client'
 import { RecordWriter } from '@millrace/producer-client/record-writer'
 import { type KafkaContext, parseTimeoutMs } from '../context.ts'
@@ -47,14 +47,14 @@ export class ProducerSession {
     this.writer = new RecordWriter({
       ...options,
       enableIdempotence: Boolean(config.idempotent),
-      allowAutoTopicCreation: config.allowAutoTopicCreation ?? true,
+      allowAutoTopicCreation: Boolean(config.allowAutoTopicCreation ?? true),
       inFlightMax: Math.min(1000, positiveOr(maxInFlightRequests, IN_FLIGHT_DEFAULT)),
       // Even without lingering, sends are batched within an event loop iteration and while a request is in flight.
       lingerMs: 0,
       deliveryTimeoutMs: options.apiTimeoutMs,
       unknownTopicTimeoutMs: Math.max(UNKNOWN_TOPIC_WAIT_MS, totalBackoffMs(this.#retry)),
-      transactionalId: config.transactionalId,
-      transactionTimeoutMs: parseTimeoutMs(config.transactionTimeout, 60_000),
+      transactionalId: typeof config.transactionalId === 'string' ? config.transactionalId : undefined,
+      transactionTimeoutMs: Math.min(INT_MAX - 1, parseTimeoutMs(config.transactionTimeout, 60_000)),
     })
   }
 

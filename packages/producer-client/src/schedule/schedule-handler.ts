@@ -15,9 +15,9 @@ import {
 import {
   BrokerError,
   CALL_OPTIONS,
+  checkOptions,
   ConfigError,
   TimeoutError,
-  warnOfUnknownOptions,
   withinScope,
 } from '@millrace/client'
 import type { CallOptions, Cluster, MessagingTracer, RawInput } from '@millrace/client'
@@ -119,7 +119,7 @@ export class ScheduleHandler {
   ): Promise<void> {
     const target = requireTarget(topic)
     requireId(id)
-    warnOfUnknownOptions(this.#cluster.warnings, 'cancelScheduled', options, CALL_OPTIONS)
+    checkOptions('cancelScheduled', CALL_OPTIONS, options)
     this.#requireUsable(pipeline, options)
     const { limits, promise } = this.#lookUpScheduleTopic(target)
     await this.#send(

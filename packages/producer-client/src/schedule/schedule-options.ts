@@ -1,7 +1,16 @@
 /** What applications pass to `Producer.schedule`, and the checks that reject a wrong time at the call. */
 import { isDate } from 'node:util/types'
-import { belongsToScheduler, changelogTopicOf, scheduleTopicOf } from '@millrace/base'
-import { ConfigError, rejectUnknownOptions, requireBetween } from '@millrace/client'
+import {
+  anything,
+  belongsToScheduler,
+  changelogTopicOf,
+  int,
+  oneOf,
+  type OptionTable,
+  scheduleTopicOf,
+  withDefault,
+} from '@millrace/base'
+import { CALL_OPTIONS, checkOptions, ConfigError } from '@millrace/client'
 import type { CallOptions } from '@millrace/client'
 import { normalizeCron } from './cron-dialects.ts'
 import { CronSchedule } from './cron-schedule.ts'
@@ -55,19 +64,18 @@ export interface ScheduleResult {
   readonly dueAt: number
 }
 
-const OPTION_NAMES: readonly string[] = Object.keys({
-  delayMs: true,
-  at: true,
-  cron: true,
-  everyMs: true,
-  timeZone: true,
-  missed: true,
-  id: true,
-  deduplicateBy: true,
-  deduplicateMs: true,
-  signal: true,
-  timeoutMs: true,
-} satisfies Record<keyof ScheduleOptions, true>)
+const SCHEDULE_OPTIONS = {
+  ...CALL_OPTIONS,
+  delayMs: anything(),
+  at: anything(),
+  cron: anything(),
+  everyMs: int(EVERY_MS_MIN, EVERY_MS_MAX),
+  timeZone: withDefault(anything(), 'UTC'),
+  missed: oneOf(MISSED_POLICIES, 'latest'),
+  id: anything(),
+  deduplicateBy: oneOf(['content', 'id'], 'content'),
+  deduplicateMs: int(0, DEDUPLICATE_MS_MAX),
+} satisfies OptionTable<ScheduleOptions>
 
 const ID_BYTES_MAX = 200
 const TOPIC_LENGTH_MAX = 249
@@ -128,35 +136,30 @@ export function requireTarget(topic: string | { readonly name: string }): string
   return name
 }
 
-/** Other methods only warn of an unknown option. Here, a misspelled `timeZone` or `id` would send at the wrong time or twice. */
 function requireKnownOptions(options: ScheduleOptions): void {
   if (typeof options !== 'object' || (options as unknown) === null || isDate(options))
     throw new ConfigError('schedule takes a topic, a record and a time: schedule(topic, record, { delayMs })')
-  rejectUnknownOptions('schedule', options, OPTION_NAMES)
+  checkOptions('schedule', SCHEDULE_OPTIONS, options)
 }
 
 function resolveDeduplication(options: ScheduleOptions): { deduplicateMs?: number; deduplicateBy?: 'id' } {
-  const { id, at, deduplicateBy = 'content' } = options
-  if (!['content', 'id'].includes(deduplicateBy))
-    throw new ConfigError(`deduplicateBy must be 'content' or 'id', not ${describe(deduplicateBy)}`)
+  const { id, at, deduplicateBy } = options
   const isById = deduplicateBy === 'id'
   if (id === undefined && isById) throw new ConfigError("deduplicateBy: 'id' needs an id")
   const { deduplicateMs = isById || (id !== undefined && at !== undefined) ? DEDUPLICATE_MS_DEFAULT : 0 } =
     options
-  requireBetween('deduplicateMs', deduplicateMs, 0, DEDUPLICATE_MS_MAX)
   if (id === undefined && deduplicateMs > 0) throw new ConfigError('deduplicateMs needs an id')
   return { ...(deduplicateMs > 0 && { deduplicateMs }), ...(isById && { deduplicateBy }) }
 }
 
 function resolveCron(cron: string, options: ScheduleOptions, nowMs: number): ScheduleTiming {
-  const { timeZone = 'UTC' } = options
+  const { timeZone = SCHEDULE_OPTIONS.timeZone.default } = options
   if (CronSchedule.parse(cron, timeZone).next(nowMs) === Infinity)
     throw new ConfigError(`cron ${JSON.stringify(cron)} never matches a future date`)
   return { cron, timeZone, ...resolveRecurrence('cron', options) }
 }
 
 function resolveInterval(everyMs: number, options: ScheduleOptions): ScheduleTiming {
-  requireBetween('everyMs', everyMs, EVERY_MS_MIN, EVERY_MS_MAX)
   const cron = new IntervalSchedule(everyMs).fallbackCron
   return { cron, timeZone: 'UTC', ...resolveRecurrence('everyMs', options), everyMs }
 }
@@ -166,13 +169,11 @@ function resolveRecurrence(
   kind: 'cron' | 'everyMs',
   options: ScheduleOptions,
 ): Pick<RecurringTiming, 'missed'> {
-  const { missed = 'latest' } = options
+  const { missed = SCHEDULE_OPTIONS.missed.default } = options
   if (options.id === undefined)
     throw new ConfigError(`${kind} needs an id, or each start of the application would add another schedule`)
   const misplaced = (['deduplicateMs', 'deduplicateBy'] as const).find((name) => options[name] !== undefined)
   if (misplaced !== undefined) throw new ConfigError(`${misplaced} goes only with delayMs or at`)
-  if (!MISSED_POLICIES.includes(missed))
-    throw new ConfigError(`missed must be 'latest', 'all' or 'skip', not ${describe(missed)}`)
   return { missed }
 }
 

@@ -5,14 +5,7 @@
  * Invariant: after a failure, the pipeline is replaced and the epoch is bumped, so no sequence number is reused.
  */
 import { assert } from '@millrace/base'
-import {
-  abortable,
-  ClosedError,
-  ConfigError,
-  MillraceError,
-  requireBetween,
-  withinScope,
-} from '@millrace/client'
+import { abortable, ClosedError, ConfigError, MillraceError, withinScope } from '@millrace/client'
 import type { CallOptions, Cluster, TopicPartition } from '@millrace/client'
 import type { ProducerIdentity } from '../idempotence/producer-ids.ts'
 import { SendPipeline } from '../send-pipeline.ts'
@@ -32,10 +25,7 @@ import { TXN_V1_MAX_VERSIONS } from './transaction-verdict.ts'
 import type { Transaction } from './transaction.ts'
 import { TransactionalSession } from './transactional-session.ts'
 
-export type TransactionOptions = Pick<
-  ProducerOptions,
-  'transactionalId' | 'transactionTimeoutMs' | 'lingerMs'
->
+export type TransactionOptions = Pick<ProducerOptions, 'transactionalId' | 'lingerMs'>
 
 interface QueuedTransaction {
   readonly body: (transaction: Transaction) => unknown
@@ -45,7 +35,6 @@ interface QueuedTransaction {
   mayBeCommitted: boolean
 }
 
-export const TRANSACTION_TIMEOUT_MS = 60_000
 /**
  * How long to wait for the coordinator to confirm the abort of a failed transaction. Giving up is safe, because the transaction
  * can no longer be committed.
@@ -70,12 +59,12 @@ export class TransactionRunner implements TransactionHooks {
   #callCount = 0
 
   constructor(plain: SendPipelineOptions, given: TransactionOptions, sending: SendMethods) {
-    const { transactionalId, transactionTimeoutMs = TRANSACTION_TIMEOUT_MS, lingerMs = 0 } = given
-    if (typeof transactionalId !== 'string' || transactionalId === '')
+    const { transactionalId, lingerMs = 0 } = given
+    const { transactionTimeoutMs } = plain.options
+    if (transactionalId === undefined || transactionalId === '')
       throw new ConfigError(
         "transaction needs a name for this producer: new Producer({ bootstrap, transactionalId: 'payments-1' })",
       )
-    requireBetween('transactionTimeoutMs', transactionTimeoutMs, 1, 2 ** 31 - 2)
     this.#cluster = plain.cluster
     this.#sendMethods = sending
     this.#timeoutMs = transactionTimeoutMs

@@ -1,4 +1,4 @@
-import type { Logger } from '@millrace/base'
+import { anyObject, anything, flag, int, type Logger, type OptionTable } from '@millrace/base'
 
 /** The size and settings of a cluster to start. */
 export interface ClusterOptions {
@@ -22,11 +22,13 @@ export interface ClusterOptions {
   readonly log?: Logger | undefined
 }
 
-export const CLUSTER_OPTIONS: Record<keyof ClusterOptions, true> = {
-  brokers: true,
-  controllers: true,
-  config: true,
-  settings: true,
-  schemaRegistry: true,
-  log: true,
-}
+const NODES_MAX = 100
+
+export const CLUSTER_OPTIONS = {
+  brokers: int(1, NODES_MAX, 1),
+  controllers: int(0, NODES_MAX),
+  config: anyObject(),
+  settings: anyObject(),
+  schemaRegistry: flag(),
+  log: anything(),
+} satisfies OptionTable<ClusterOptions>

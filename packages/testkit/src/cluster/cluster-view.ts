@@ -5,34 +5,43 @@
  * Invariant: every wait has a timeout, and its error describes what was found instead.
  */
 import { inspect, types } from 'node:util'
-import { scheduleTopicOf, targetOfScheduleTopic } from '@millrace/base'
+import {
+  anyObject,
+  anything,
+  int,
+  INT_MAX,
+  type OptionTable,
+  scheduleTopicOf,
+  targetOfScheduleTopic,
+} from '@millrace/base'
 import type { ClientEnv } from '@millrace/base'
 import {
   Admin,
-  completeAcl,
   BrokerError,
   type CallOptions,
+  checkOptions,
   type ClientOptions,
+  completeAcl,
   type GroupDescription,
   type GroupMemberDescription,
   MillraceError,
   type NewAcl,
   nullable,
   partitionName,
-  processWarnings,
+  requireBetween,
+  resolveOptions,
   string,
   TimeoutError,
   type Topic,
-  type TopicDescription,
   topic as declareTopic,
+  type TopicDescription,
   topicNameOf,
   type TopicRef,
-  warnOfUnknownOptions,
 } from '@millrace/client'
 import { aclPresets, Consumer } from '@millrace/consumer-client'
 import { EventTimeAdvance } from './event-time-advance.ts'
 import type { FetchTracker } from './fetch-tracker.ts'
-import { requireDuration, requireIntegerInRange } from './number-checks.ts'
+import { duration } from './number-checks.ts'
 import type { RunTracker } from './run-tracker.ts'
 import { byPartitionAndOffset, type TestRecord, toTestRecord } from './test-record.ts'
 
@@ -74,7 +83,16 @@ export interface WaitTiming {
   readonly lookMs: number
 }
 
-const COUNT_MAX = 2 ** 31 - 1
+/** `Admin.createTopics` checks the counts. */
+const TOPIC_OPTIONS = {
+  partitions: anything(),
+  replicationFactor: anything(),
+  configs: anyObject(),
+} satisfies OptionTable<NewTestTopic>
+export const WAIT_OPTIONS = { timeoutMs: duration() } satisfies OptionTable<WaitOptions>
+const READY_OPTIONS = { ...WAIT_OPTIONS, members: int(1, INT_MAX, 1) } satisfies OptionTable<ReadyOptions>
+const ADVANCE_OPTIONS = { ...WAIT_OPTIONS, to: anything() } satisfies OptionTable<AdvanceOptions>
+
 const VALUE_CHARACTERS_MAX = 200
 /**
  * The timeout for the requests that poll a condition, or that collect the details for a `TimeoutError`. It is short, so that a
@@ -113,11 +131,7 @@ export class ClusterView {
   }
 
   async createTopic(topic: TopicRef, options: NewTestTopic = {}): Promise<void> {
-    warnOfUnknownOptions(processWarnings, 'createTopic', options, {
-      partitions: true,
-      replicationFactor: true,
-      configs: true,
-    })
+    checkOptions('createTopic', TOPIC_OPTIONS, options)
     const name = topicNameOf(topic)
     const { partitions = 1, replicationFactor, configs } = options
     const topics = [{ name, partitions, replicationFactor, configs }]
@@ -169,10 +183,9 @@ export class ClusterView {
     count: number,
     options: WaitOptions,
   ): Promise<TestRecord<Key, Value>[]> {
-    warnOfUnknownOptions(processWarnings, 'waitForRecords', options, { timeoutMs: true })
+    checkOptions('waitForRecords', WAIT_OPTIONS, options)
     const { timeoutMs = this.#timing.timeoutMs } = options
-    requireIntegerInRange('count', count, 0, COUNT_MAX)
-    requireDuration('timeoutMs', timeoutMs)
+    requireBetween('count', count, 0, INT_MAX)
     const topic = toTypedTopic(named)
     const found: TestRecord<Key, Value>[] = []
     const timeUp = new Error('time is up')
@@ -195,9 +208,8 @@ export class ClusterView {
   }
 
   async consumerReady(group: string, options: ReadyOptions): Promise<void> {
-    warnOfUnknownOptions(processWarnings, 'consumerReady', options, { timeoutMs: true, members: true })
-    const { timeoutMs = this.#timing.timeoutMs, members = 1 } = options
-    requireIntegerInRange('members', members, 1, COUNT_MAX)
+    const { members } = resolveOptions('consumerReady', READY_OPTIONS, options)
+    const { timeoutMs = this.#timing.timeoutMs } = options
     await this.#poll(`group ${group} is not ready`, timeoutMs, () => this.#findNotReadyReason(group, members))
   }
 
@@ -209,7 +221,7 @@ export class ClusterView {
       throw new TypeError(
         `advanceEventTime takes a time as in { to: Date.now() + 60_000 }, not ${inspect(options)}`,
       )
-    warnOfUnknownOptions(processWarnings, 'advanceEventTime', options, { to: true, timeoutMs: true })
+    checkOptions('advanceEventTime', ADVANCE_OPTIONS, options)
     const advance = new EventTimeAdvance(this.#admin, SHORT_TIMEOUT, toMs)
     await this.#poll('event time has not advanced', timeoutMs, async () => {
       const { clusterId } = await this.#admin.describeCluster(SHORT_TIMEOUT)
@@ -240,7 +252,6 @@ export class ClusterView {
 
   /** Waits until `findReason` returns null. @throws TimeoutError with the last reason */
   async #poll(problem: string, timeoutMs: number, findReason: () => Promise<string | null>): Promise<void> {
-    requireDuration('timeoutMs', timeoutMs)
     const endMs = this.#env.clock.monoMs() + timeoutMs
     for (;;) {
       const reason = await this.#catchRetriable(findReason)

@@ -7,14 +7,11 @@ import {
   planRoles,
 } from '@millrace/base'
 import { type LoadedConfig, loadConfig } from '@millrace/server'
-import type { ClusterOptions } from './cluster-options.ts'
-import { requireIntegerInRange } from './number-checks.ts'
+import { CLUSTER_OPTIONS, type ClusterOptions } from './cluster-options.ts'
 
 export interface NodeConfig extends ListeningRole {
   readonly settings: Readonly<Record<string, string | number | boolean>>
 }
-
-const NODES_MAX = 100
 
 /** Defaults that suit a test: small internal topics, and no waiting for more members of a group. */
 const DEFAULTS = {
@@ -41,14 +38,12 @@ const RESERVED_KEYS: ReadonlySet<string> = new Set([
 
 /** Plans the nodes, brokers first. @throws RangeError or TypeError, which names the invalid option */
 export function planNodeRoles({
-  brokers = 1,
+  brokers = CLUSTER_OPTIONS.brokers.default,
   controllers = brokers === 1 ? 0 : 1,
   config = {},
-  schemaRegistry = false,
 }: ClusterOptions): PlannedRole[] {
-  requireIntegerInRange('brokers', brokers, 1, NODES_MAX)
-  requireIntegerInRange('controllers', controllers, brokers === 1 ? 0 : 1, NODES_MAX)
-  if (typeof schemaRegistry !== 'boolean') throw new TypeError('schemaRegistry must be true or false')
+  if (brokers > 1 && controllers === 0)
+    throw new RangeError('controllers must be 1 or more for several brokers')
   for (const key of Object.keys(config)) {
     if (RESERVED_KEYS.has(key)) throw new TypeError(`config: ${key} is the testkit's own`)
   }

@@ -1,13 +1,16 @@
 import { inspect } from 'node:util'
+import { custom, type Option } from '@millrace/base'
 
-/** @throws RangeError naming the option */
-export function requireIntegerInRange(option: string, value: number, min: number, max: number): void {
-  if (!Number.isInteger(value) || value < min || value > max)
-    throw new RangeError(`${option} must be a whole number from ${min} to ${max}, not ${inspect(value)}`)
+/** The rule for an option that is a time span. Virtual time has fractions of a millisecond. */
+export function duration(minMs = 0): Option<number> {
+  return {
+    ...custom(`a number of milliseconds, ${minMs} or more`, (ms) => typeof ms === 'number' && ms >= minMs),
+    showsValue: true,
+  }
 }
 
-/** @throws RangeError naming the option */
-export function requireDuration(option: string, ms: number, minMs = 0): void {
-  if (typeof ms !== 'number' || !(ms >= minMs))
-    throw new RangeError(`${option} must be a number of milliseconds, ${minMs} or more, not ${inspect(ms)}`)
+/** @throws RangeError naming the argument */
+export function requireDuration(what: string, ms: number): void {
+  if (!duration().accepts(ms))
+    throw new RangeError(`${what} must be a number of milliseconds, 0 or more, not ${inspect(ms)}`)
 }

@@ -8,11 +8,11 @@ import { randomBytes } from 'node:crypto'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { formatBootstrapServers, getOrInsert } from '@millrace/base'
+import { flag, formatBootstrapServers, getOrInsert, type OptionTable } from '@millrace/base'
 import { nodeEnv, silentLog } from '@millrace/base/node'
 import { nodeClientEnv } from '@millrace/base/node/client'
 import { REMOVE_TREE } from '@millrace/base/node/platform'
-import { processWarnings, type TopicRef, warnOfUnknownOptions } from '@millrace/client'
+import { checkOptions, type TopicRef } from '@millrace/client'
 import { claimPort } from '@millrace/net'
 import { type DevSecrets, prepareDevSecrets } from '@millrace/server/dev-secrets'
 import type { ClusterHelpers } from './cluster-helpers.ts'
@@ -38,6 +38,8 @@ export interface StartOptions extends ClusterOptions {
   /** Whether the cluster uses TLS, authentication and ACLs. Default false. */
   readonly secure?: boolean | undefined
 }
+
+const START_OPTIONS = { ...CLUSTER_OPTIONS, secure: flag() } satisfies OptionTable<StartOptions>
 
 export interface TestCluster extends ClusterHelpers, AsyncDisposable {
   /** The schema registry's URL on broker 1; HTTPS in a secured cluster. Reading it throws without the option `schemaRegistry`. */
@@ -93,10 +95,9 @@ export function startCluster<Secure extends boolean | undefined = false>(
   options?: StartOptions & { readonly secure?: Secure },
 ): Promise<[Secure] extends [true] ? SecureTestCluster : TestCluster>
 export async function startCluster(options: StartOptions = {}): Promise<TestCluster> {
-  warnOfUnknownOptions(processWarnings, 'startCluster', options, { ...CLUSTER_OPTIONS, secure: true })
+  checkOptions('startCluster', START_OPTIONS, options)
   const roles = planNodeRoles(options)
   const { secure = false } = options
-  if (typeof secure !== 'boolean') throw new TypeError('secure must be true or false')
   const { net } = nodeEnv()
   const claims = await Promise.all(roles.map(() => claimPort(net, { host: HOST, port: 0 })))
   const registries = new Map<number, URL>()

@@ -1,7 +1,7 @@
 /** Turns the rights of a test's user into ACLs. Pure. */
-import { describeUnknownOption } from '@millrace/base'
+import { anything, flag, listOf, type OptionTable } from '@millrace/base'
 import type { Acl, AclResourceType, NewAcl, TopicRef } from '@millrace/client'
-import { topicNameOf } from '@millrace/client'
+import { checkOptions, topicNameOf } from '@millrace/client'
 import { aclPresets } from '@millrace/consumer-client'
 
 /** What a user may do. A name that ends with `*` is a prefix, and `*` alone is every name. */
@@ -42,30 +42,24 @@ export interface UserOptions {
 
 type Resource = Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'>
 
+const LIST = listOf(anything(), 'an array')
 const USER_RIGHTS = {
-  produce: true,
-  consume: true,
-  groups: true,
-  retries: true,
-  retryDelaysMs: true,
-  state: true,
-  worker: true,
-  schedule: true,
-  scheduler: true,
-  transactionalIds: true,
-  acls: true,
-}
+  produce: LIST,
+  consume: LIST,
+  groups: LIST,
+  retries: flag(),
+  retryDelaysMs: LIST,
+  state: flag(),
+  worker: flag(),
+  schedule: LIST,
+  scheduler: LIST,
+  transactionalIds: LIST,
+  acls: LIST,
+} satisfies OptionTable<UserRights>
 
-/** @throws TypeError, which names the wrong option */
+/** @throws ConfigError or TypeError, which names the wrong option */
 export function aclsOf(name: string, rights: UserRights): NewAcl[] {
-  const problem = describeUnknownOption('addUser', rights, USER_RIGHTS)
-  if (problem !== null) throw new TypeError(problem)
-  for (const [key, value] of Object.entries(rights)) {
-    if (value === undefined) continue
-    const isFlag = key === 'retries' || key === 'state' || key === 'worker'
-    if (isFlag && typeof value !== 'boolean') throw new TypeError(`${key} must be true or false`)
-    if (!isFlag && !Array.isArray(value)) throw new TypeError(`${key} must be an array`)
-  }
+  checkOptions('addUser', USER_RIGHTS, rights)
   if (name === '*') throw new TypeError('a user cannot be named *, because its ACLs would apply to everyone')
   const groups = toResourcePatterns('group', rights.groups)
   const presetAcls = (

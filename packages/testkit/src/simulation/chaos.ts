@@ -1,7 +1,7 @@
 /** Injects random faults, chosen by the seed. No fault corrupts a disk, so no acknowledged record is lost. */
-import { inspect } from 'node:util'
-import type { Rng } from '@millrace/base'
-import { requireDuration } from '../cluster/number-checks.ts'
+import { anything, custom, listOf, type OptionTable, type Rng, withDefault } from '@millrace/base'
+import { resolveOptions } from '@millrace/client'
+import { duration } from '../cluster/number-checks.ts'
 import type { UndoFault, SimMachine } from './sim-machine.ts'
 import type { ChaosOptions, Fault } from './simulation.ts'
 
@@ -34,14 +34,22 @@ const FAULT_INJECTORS: Readonly<Record<Fault, (machine: SimMachine, rng: Rng) =>
 }
 const FAULTS = Object.keys(FAULT_INJECTORS) as Fault[]
 
-export async function runChaos(
-  { rng, machines, sleep }: ChaosContext,
-  { durationMs = 30_000, everyMs = 2000, faults = FAULTS }: ChaosOptions,
-): Promise<void> {
-  requireDuration('durationMs', durationMs)
-  requireDuration('everyMs', everyMs, 1)
-  if (faults.length === 0 || [...faults].some((fault) => !FAULTS.includes(fault)))
-    throw new RangeError(`faults must list some of ${FAULTS.join(', ')}, not ${inspect(faults)}`)
+const CHAOS_OPTIONS = {
+  durationMs: withDefault(duration(), 30_000),
+  everyMs: withDefault(duration(1), 2000),
+  faults: withDefault(
+    custom<readonly Fault[]>(
+      `a list of some of ${FAULTS.join(', ')}`,
+      (list) =>
+        Array.isArray(list) && list.length > 0 && list.every((fault: Fault) => FAULTS.includes(fault)),
+    ),
+    FAULTS,
+  ),
+  targets: listOf(anything()),
+} satisfies OptionTable<ChaosOptions>
+
+export async function runChaos({ rng, machines, sleep }: ChaosContext, options: ChaosOptions): Promise<void> {
+  const { durationMs, everyMs, faults } = resolveOptions('chaos', CHAOS_OPTIONS, options)
   if (machines().length === 0) throw new RangeError('targets must list a node or an application')
   const oneOf = <T>(choices: readonly T[]): T => choices[rng.below(choices.length)]!
   const drawGapMs = (): number => (rng.u32() / 2 ** 32) * 2 * Math.min(everyMs, durationMs / 2)

@@ -6,15 +6,17 @@
  * resumes.
  */
 import { inspect } from 'node:util'
-import { processWarnings, TimeoutError, type TopicRef, warnOfUnknownOptions } from '@millrace/client'
+import { flag, type OptionTable } from '@millrace/base'
+import { checkOptions, TimeoutError, type TopicRef } from '@millrace/client'
 import {
   type AdvanceOptions,
   ClusterView,
   type NewTestTopic,
-  type WaitTiming,
   type ReadTopic,
   type ReadyOptions,
+  WAIT_OPTIONS,
   type WaitOptions,
+  type WaitTiming,
 } from '../cluster/cluster-view.ts'
 import { requireDuration } from '../cluster/number-checks.ts'
 import type { FetchTracker } from '../cluster/fetch-tracker.ts'
@@ -26,6 +28,8 @@ import type { SimMachines } from './sim-machines.ts'
 import type { ApplicationOptions, ChaosOptions, Simulation, Target } from './simulation.ts'
 
 export type SimulationInfo = Pick<Simulation, 'seed' | 'bootstrap' | 'brokers' | 'controllers'>
+
+const APPLICATION_OPTIONS = { restartOnError: flag() } satisfies OptionTable<ApplicationOptions>
 
 /** The default wait is longer than a session timeout, so that a crashed group member is evicted in time. */
 const WAIT_TIMING: WaitTiming = { timeoutMs: 120_000, lookMs: 100 }
@@ -91,7 +95,7 @@ export class RunningSimulation implements Simulation {
   }
 
   start(name: string, main: () => unknown, options: ApplicationOptions = {}): void {
-    warnOfUnknownOptions(processWarnings, 'start', options, { restartOnError: true })
+    checkOptions('start', APPLICATION_OPTIONS, options)
     this.#liveMachines.addApplication(name, main, options)
   }
 
@@ -114,9 +118,8 @@ export class RunningSimulation implements Simulation {
   }
 
   async waitFor(condition: () => unknown, options: WaitOptions = {}): Promise<void> {
-    warnOfUnknownOptions(processWarnings, 'waitFor', options, { timeoutMs: true })
+    checkOptions('waitFor', WAIT_OPTIONS, options)
     const { timeoutMs = WAIT_TIMING.timeoutMs } = options
-    requireDuration('timeoutMs', timeoutMs)
     const { clock } = this.#liveMachines.test
     const endMs = clock.monoMs() + timeoutMs
     while (!(await condition())) {
@@ -127,12 +130,6 @@ export class RunningSimulation implements Simulation {
   }
 
   chaos(options: ChaosOptions = {}): Promise<void> {
-    warnOfUnknownOptions(processWarnings, 'chaos', options, {
-      durationMs: true,
-      everyMs: true,
-      faults: true,
-      targets: true,
-    })
     return this.#runInTestProcess(() => {
       const { test } = this.#machines
       this.#chaosCount += 1

@@ -5,15 +5,23 @@
  * processes are dead.
  */
 import { randomInt } from 'node:crypto'
-import { formatBootstrapServers, isSimulating, type Logger } from '@millrace/base'
+import {
+  flag,
+  formatBootstrapServers,
+  int,
+  isSimulating,
+  type Logger,
+  type OptionTable,
+  withDefault,
+} from '@millrace/base'
 import { silentLog } from '@millrace/base/node'
 import { platform } from '@millrace/base/node/platform'
-import { processWarnings, warnOfUnknownOptions } from '@millrace/client'
+import { resolveOptions } from '@millrace/client'
 import { type LoadedConfig, preloadInlineShard, preloadRegistry, registryStarts } from '@millrace/server'
 import { simulate as simulateWorld, Violation, type World } from '@millrace/sim'
 import { CLUSTER_OPTIONS } from '../cluster/cluster-options.ts'
 import { nodeIdsWithRole, loadNodeConfig, buildNodeConfigs, planNodeRoles } from '../cluster/node-configs.ts'
-import { requireDuration, requireIntegerInRange } from '../cluster/number-checks.ts'
+import { duration } from '../cluster/number-checks.ts'
 import { FetchTracker } from '../cluster/fetch-tracker.ts'
 import { RunTracker } from '../cluster/run-tracker.ts'
 import type { StartOptions } from '../cluster/start-cluster.ts'
@@ -35,6 +43,15 @@ type TestFunction = (sim: Simulation) => unknown
 const SEED_COUNT = 2 ** 32
 const PORT = 9092
 const END_GRACE_MS = 0.001
+
+const SIMULATE_OPTIONS = {
+  ...CLUSTER_OPTIONS,
+  seed: int(0, SEED_COUNT - 1),
+  runs: int(1, SEED_COUNT, 1),
+  timeLimitMs: withDefault(duration(1), 600_000),
+  // Options that are shared with `startCluster` may have `secure: false`.
+  secure: flag(),
+} satisfies OptionTable<SimulateOptions & StartOptions>
 
 const DEFAULTS = {
   // Needed because the simulated hosts are not loopback addresses.
@@ -72,18 +89,8 @@ export async function simulate(options: SimulateOptions, test: (sim: Simulation)
         'Test authentication and ACLs with startCluster({ secure: true })',
     )
   }
-  // Options that are shared with `startCluster` may have `secure: false`.
-  warnOfUnknownOptions<SimulateOptions & StartOptions>(processWarnings, 'simulate', options, {
-    ...CLUSTER_OPTIONS,
-    seed: true,
-    runs: true,
-    timeLimitMs: true,
-    secure: true,
-  })
-  const { seed = randomInt(SEED_COUNT), runs = 1, timeLimitMs = 600_000 } = options
-  requireIntegerInRange('seed', seed, 0, SEED_COUNT - 1)
-  requireIntegerInRange('runs', runs, 1, SEED_COUNT)
-  requireDuration('timeLimitMs', timeLimitMs, 1)
+  const { runs, timeLimitMs } = resolveOptions('simulate', SIMULATE_OPTIONS, options)
+  const { seed = randomInt(SEED_COUNT) } = options
   const cluster = await planCluster(options)
   await preloadInlineShard()
   if (cluster.hasRegistry) await preloadRegistry()
