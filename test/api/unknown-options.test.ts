@@ -1,4 +1,4 @@
-/** Every public call that takes options warns of an unknown one, or rejects it. */
+/** Every public call that takes options rejects an unknown one. */
 import { Writable } from 'node:stream'
 import { Admin, int64, json, string, topic } from '@millrace/client'
 import { Consumer, store, stream } from '@millrace/consumer-client'
@@ -8,7 +8,7 @@ import { Producer } from '@millrace/producer-client'
 import { SchemaRegistry } from '@millrace/schemas'
 import { startCluster as startServers, startEmbeddedServer, startServer } from '@millrace/server/embedded'
 import { simulate, startCluster } from '@millrace/testkit'
-import { afterAll, afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { afterAll, afterEach, beforeEach, expect, it } from 'vitest'
 import { MillraceModule, MillraceTransport } from '../../packages/nestjs/src/index.ts'
 import { webhook } from '../../packages/webhook/src/index.ts'
 import { WAIT_MS } from '../rig/time-limits.ts'
@@ -29,7 +29,6 @@ const avro = { type: 'record', name: 'A', fields: [] }
 const START = { from: 'earliest' }
 
 let opened: AsyncDisposable[] = []
-let warnings: string[] = []
 let count = 0
 
 const open = (resource) => (opened.push(resource), resource)
@@ -57,8 +56,8 @@ const ADMIN_CALLS = Object.getOwnPropertyNames(Admin.prototype)
     return [name, (typo) => admin()[name](...others, { signal, ...typo })]
   })
 
-/** The name in the warning, and a call. The call itself may fail, because its other arguments are only stand-ins. */
-const WARNING_CALLS = [
+/** The name in the error, and a call, whose other arguments may be only stand-ins. */
+const CALLS = [
   ['Admin', admin],
   ['sasl', (typo) => admin({ sasl: { ...sasl, ...typo } })],
   ['ssl', (typo) => admin({ ssl: typo })],
@@ -88,7 +87,7 @@ const WARNING_CALLS = [
   ['a record', (typo) => producer().sendMany('orders', [record, { ...record, ...typo }])],
   ['a record', (typo) => producer().schedule('later', { ...record, ...typo }, { delayMs: 1 })],
   ['a record', (typo) => outbox().send(sql, 'orders', { ...record, ...typo })],
-  ["a record's retry", (typo) => producer().send('orders', { ...record, retry: typo })],
+  ['retry', (typo) => producer().send('orders', { ...record, retry: typo })],
   ['Consumer', consumer],
   ['scheduler', (typo) => consumer({ scheduler: typo })],
   ['connect', (typo) => consumer().connect(typo)],
@@ -195,10 +194,6 @@ const WARNING_CALLS = [
   ['start', (typo) => simulate({}, (sim) => sim.start('a', handler, typo))],
   ['waitFor', (typo) => simulate({}, (sim) => sim.waitFor(() => true, typo))],
   ['chaos', (typo) => simulate({}, (sim) => sim.chaos({ durationMs: 0, ...typo }))],
-]
-
-/** In these calls, an ignored option would do harm. */
-const REJECTING_CALLS = [
   ['tls', (typo) => admin({ tls: typo })],
   ['an ACL filter', (typo) => admin().deleteAcls([typo])],
   ["a quota's entity", (typo) => admin().describeClientQuotas(typo)],
@@ -217,56 +212,46 @@ const REJECTING_CALLS = [
   ['webhook', webhook],
 ]
 
-beforeEach(() => {
-  count++
-  warnings = []
-  vi.spyOn(process, 'emitWarning').mockImplementation((text) => void warnings.push(String(text)))
-})
+beforeEach(() => void count++)
 afterEach(async () => {
   await Promise.allSettled(opened.map((resource) => resource[Symbol.asyncDispose]()))
   opened = []
-  vi.restoreAllMocks()
 })
 afterAll(() => cluster.close())
 
-const optionWarnings = () => warnings.filter((text) => text.includes('has no option'))
-
-// A process reports each warning once, so each test has its own name.
-it.each(WARNING_CALLS)('%s warns of an unknown option, and of no other', async (what, call) => {
-  await Promise.allSettled([(async () => await call({ [`qqqq${count}`]: 1 }))()])
-  expect(optionWarnings()).toEqual([`${what} has no option qqqq${count}, and ignores it`])
-})
-
-it.each(REJECTING_CALLS)('%s rejects an unknown option', async (what, call) => {
+it.each(CALLS)('%s rejects an unknown option', async (what, call) => {
   await expect(async () => await call({ qqqq: 1 })).rejects.toThrow(`${what} has no option qqqq`)
 })
 
-it("a transform's output warns of an unknown field", async () => {
-  await producer().send('inputs', record)
-  consumer().transform('inputs', (_, output) => output.send('outputs', { ...record, haeders: {} }))
-  await cluster.waitForRecords('outputs', 1, { timeoutMs: WAIT_MS })
-  expect(optionWarnings()).toEqual(['a record has no option haeders, and ignores it: did you mean headers?'])
+it('a method that returns a promise rejects, and does not throw', async () => {
+  const typo = { qqqq: 1 }
+  const calls = [admin().listTopics(typo), producer().flush(typo), producer().send('orders', record, typo)]
+  await Promise.all(calls.map((call) => expect(call).rejects.toMatchObject({ code: 'CONFIG' })))
 })
 
-it("the clients' own calls cause no warning", async () => {
+it("a transform's output rejects an unknown field", async () => {
+  await producer().send('inputs', record)
+  const misspell = (_, output) => output.send('outputs', { ...record, haeders: {} })
+  const { done } = consumer().transform('inputs', misspell, { retry: { attempts: 1 } })
+  await expect(done).rejects.toThrow('a record has no option haeders: did you mean headers?')
+})
+
+it("the clients' own calls pass no unknown option", async () => {
   const counts = store('counts', json())
   await producer().schedule('reminders', { key: 'a', value: 'a' }, { delayMs: 1 })
   const remind = (message, output, { state }) => (state.set(counts, 1), output.send('reminded', message))
   consumer().transform('reminders', remind, { stores: [counts] })
-  await cluster.waitForRecords('reminded', 1, { timeoutMs: WAIT_MS })
-  expect(optionWarnings()).toEqual([])
+  expect(await cluster.waitForRecords('reminded', 1, { timeoutMs: WAIT_MS })).toHaveLength(1)
 })
 
-it('an unknown type of election causes a warning', async () => {
-  await admin().electLeaders('UNCLEAN', null)
-  expect(warnings).toEqual([expect.stringContaining(`treats "UNCLEAN" as 'preferred'`)])
+it('an unknown type of election is rejected', async () => {
+  await expect(admin().electLeaders('UNCLEAN', null)).rejects.toThrow(`or 'unclean', not "UNCLEAN"`)
 })
 
-it('a record that was read from a topic can be sent on without a warning', async () => {
+it('a record that was read from a topic can be sent on', async () => {
   await producer().send('originals', record)
   const [read] = await cluster.records('originals')
-  await producer().send('copies', read)
-  expect(optionWarnings()).toEqual([])
+  expect(await producer().send('copies', read)).toMatchObject({ offset: 0 })
 })
 
 it.each([
@@ -290,6 +275,5 @@ it.each([
   ],
   ['numPartitions', 'did you mean partitions?', (typo) => cluster.createTopic('another', typo)],
 ])('%s from another library gets the hint "%s"', async (name, hint, call) => {
-  await call({ [name]: 1 })
-  expect(optionWarnings()).toEqual([expect.stringContaining(`no option ${name}, and ignores it: ${hint}`)])
+  await expect(async () => await call({ [name]: 1 })).rejects.toThrow(`no option ${name}: ${hint}`)
 })

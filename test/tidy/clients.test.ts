@@ -10,7 +10,6 @@ import { resolveGrace } from '../../packages/streams/src/steps/option-checks.ts'
 import { WindowStep } from '../../packages/streams/src/steps/window-step.ts'
 import { resolveTransformSettings } from '../../packages/handlers/src/transform/transform-options.ts'
 import { resolveProducerOptions } from '../../packages/producer-client/src/producer-options.ts'
-import { TRANSACTION_TIMEOUT_MS } from '../../packages/producer-client/src/transaction/transaction-runner.ts'
 import { declaredOptions } from './option-tables.ts'
 
 it('a number that a comment calls the default is the default', () => {
@@ -46,7 +45,6 @@ it('a number that a comment calls the default is the default', () => {
       initial: () => 0,
       add: () => 0,
     }).graceMs,
-    transactionTimeoutMs: TRANSACTION_TIMEOUT_MS,
   }
   // A transform has its own defaults for some options of the clients.
   const actual = [defaults, resolveTransformSettings({})].flatMap((each) => Object.entries(each))

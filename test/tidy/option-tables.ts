@@ -1,7 +1,13 @@
-/** Reads the clients' options from their interfaces, as the formatter lays them out, and writes them as Markdown tables. */
+/**
+ * Writes the clients' options as Markdown tables. Names, types and texts come from their interfaces, as the formatter lays them out.
+ * Defaults and bounds come from their option tables.
+ */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { inspect } from 'node:util'
 import { GENERATED, table } from '../../docs/.tools/markdown.ts'
+import type { AnyOption } from '../../packages/base/src/index.ts'
+import { SOURCE_TABLES } from './source-tables.ts'
 import { root } from './sources.ts'
 
 export interface DeclaredOption {
@@ -10,6 +16,8 @@ export interface DeclaredOption {
   readonly type: string
   /** Its comment, on one line. */
   readonly text: string
+  /** Its entry in the option table of its interface. */
+  readonly rule: AnyOption | undefined
 }
 
 const STATE_OPTIONS = 'streams/src/state-options.ts'
@@ -67,13 +75,13 @@ export function declaredOptions(): DeclaredOption[] {
 export function optionsPage(): string {
   const sections = TABLES.map(
     ([heading, names, file]) =>
-      `## ${heading}\n\n${table(['option', 'type', 'meaning'], optionsOfAll(names, file).map(row))}\n`,
+      `## ${heading}\n\n${table(['option', 'values', 'default', 'meaning'], optionsOfAll(names, file).map(row))}\n`,
   )
   return `# Client options
 
 ${GENERATED}
 
-An option's name ends in its unit, such as \`Ms\` or \`Bytes\`. A \`Position\` is \`'earliest'\`, \`'latest'\`, \`{ offset }\` or \`{ timestamp }\`.
+An unknown option or an invalid value causes a \`ConfigError\`. An option's name ends in its unit, such as \`Ms\` or \`Bytes\`. A \`Position\` is \`'earliest'\`, \`'latest'\`, \`{ offset }\` or \`{ timestamp }\`.
 A run also takes \`from\`, \`signal\` and the callbacks of [\`subscribe\`](#consumersubscribe). A \`Disposal\` is \`'skip'\`, \`'dead-letter'\` or
 \`{ deadLetter: TOPIC }\`, and an \`Item\` is a message. The [API reference](api/README.md) has the other types.
 A pipeline also takes the options of [a run with state](#a-run-with-state), except \`time\`. A stream's \`aggregate\` and \`join\` also take
@@ -82,21 +90,38 @@ those of the consumer's methods, except \`by\`, \`to\` and \`onLate\`.
 ${sections.join('\n')}`
 }
 
-function row({ name, isRequired, type, text }: DeclaredOption): string[] {
-  return [`\`${name}\``, `\`${type}\``, isRequired ? `Required. ${text}` : text]
+function row({ name, isRequired, type, text, rule }: DeclaredOption): string[] {
+  const values = type === 'number' && rule?.min !== undefined ? describeBounds(rule) : `\`${type}\``
+  // A default that depends on other options is explained in the text.
+  const byDefault = text.includes('Default:') ? '' : describeDefault(rule?.default)
+  const meaning = text.replace(` Default ${byDefault}.`, '')
+  return [`\`${name}\``, values, isRequired ? 'required' : byDefault, meaning]
+}
+
+function describeBounds({ min, max }: AnyOption): string {
+  const from = min!.toLocaleString('en-US')
+  return max === Number.MAX_SAFE_INTEGER ? `≥ ${from}` : `${from} … ${max!.toLocaleString('en-US')}`
+}
+
+function describeDefault(value: unknown): string {
+  if (value === undefined || value === null || value === '') return ''
+  if (typeof value === 'number' && Number.isFinite(value)) return value.toLocaleString('en-US')
+  if (typeof value === 'boolean') return String(value)
+  return `\`${typeof value === 'string' ? value : inspect(value)}\``
 }
 
 function optionsOfAll(names: string, file: string): DeclaredOption[] {
   return names.split(' ').flatMap((name) => optionsOf(name, file))
 }
 
-function optionsOf(interfaceName: string, file: string): DeclaredOption[] {
+export function optionsOf(interfaceName: string, file: string): DeclaredOption[] {
   const source = readFileSync(join(root, 'packages', file), 'utf8')
   const body = new RegExp(`^(?:export )?interface ${interfaceName}\\b.*?\\{\\n(.*?)^\\}`, 'ms').exec(
     source,
   )?.[1]
   if (body === undefined) throw new Error(`${file} has no interface ${interfaceName}`)
   const members = body.split(/^(?= {2}\/\*\*)/m).filter((member) => !member.includes('@unpublished'))
+  const tables = SOURCE_TABLES.filter(({ type }) => new RegExp(`\\b${interfaceName}\\b`).test(type))
   return members.map((member) => {
     const [, comment, name, optional, type] =
       /^ {2}\/\*\*(.*?)\*\/\s+readonly (\w+)(\?)?:(.*)$/s.exec(member) ?? []
@@ -104,6 +129,7 @@ function optionsOf(interfaceName: string, file: string): DeclaredOption[] {
       throw new Error(`every member of ${interfaceName} must be readonly and have a comment:\n${member}`)
     return {
       name: name!,
+      rule: tables.find((each) => name! in each.table)?.table[name!],
       isRequired: optional === undefined,
       type: oneLine(type)
         .replaceAll(/^\| | \| undefined$|readonly /g, '')

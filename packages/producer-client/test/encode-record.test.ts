@@ -19,9 +19,17 @@ it.each([
   expect(() => Producer.encode(target, record)).toThrow(text)
 })
 
-it('warns of a misspelled option, and of no real one', async () => {
-  const warned = []
-  const log = { debug() {}, info() {}, warn: (_, text) => warned.push(text), error() {} }
-  await producerRig({ log, lingerMS: 1, transactionalId: 'id', transactionTimeoutMs: 1, tracing: undefined })
-  expect(warned).toEqual(['Producer has no option lingerMS, and ignores it: did you mean lingerMs?'])
+it.each([
+  [{}, { delayMs: 1 }, 'send has no option delayMs: to send a record later, use producer.schedule'],
+  [{}, { signal: 1 }, 'signal must be an AbortSignal'],
+  [{ retry: 3 }, undefined, 'retry must be an object such as { attempts: 5 }'],
+  [{ retry: { attemps: 3 } }, undefined, 'retry has no option attemps: did you mean attempts?'],
+])('send rejects the fields %j with the options %j', async (fields, options, text) => {
+  const { producer } = await producerRig()
+  await expect(producer.send('flights', { value: 'x', ...fields }, options)).rejects.toThrow(text)
+  expect(producer.bufferedBytes).toBe(0)
+})
+
+it('rejects a misspelled option', async () => {
+  await expect(producerRig({ lingerMS: 1 })).rejects.toThrow('Producer has no option lingerMS: did you mean lingerMs?')
 })

@@ -173,30 +173,16 @@ it('refuses options and uses that cannot work', () => {
   expect([null, 1, topic, topic('in')].flatMap(localSchemasOf)).toEqual([])
 })
 
-it("unknown options are warned of in the client's log, with our names", () =>
-  withRig(async ({ producer, warnings }) => {
-    const emitted = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
-    const other = new SchemaRegistry({ autoRegisterSchemas: true } as never)
-    const options = {
-      subjectNameStrategy: 1,
-      'use.latest.version': true,
-      normalise: true,
-      references: [],
-      useSchemaId: 1,
-      autoRegister: true,
-    }
-    const value = other.avro(COUNT, options)
-    expect(emitted).toHaveBeenCalledTimes(5)
-    emitted.mockRestore()
-    await producer.send(topic('in', { value }), { value: { n: 1 } })
-    expect(warnings).toEqual([
-      'SchemaRegistry has no option autoRegisterSchemas, and ignores it: did you mean autoRegister?',
-      'registry.avro has no option subjectNameStrategy, and ignores it: did you mean subject?',
-      'registry.avro has no option use.latest.version, and ignores it: did you mean useLatestVersion?',
-      'registry.avro has no option normalise, and ignores it: did you mean normalize?',
-      'useSchemaId is ignored, because autoRegister is true: remove one of them',
-    ])
-  }))
+it.each([
+  [{ autoRegisterSchemas: true }, 'has no option autoRegisterSchemas: did you mean autoRegister?'],
+  [{ subjectNameStrategy: 1 }, 'has no option subjectNameStrategy: did you mean subject?'],
+  [{ 'use.latest.version': true }, 'has no option use.latest.version: did you mean useLatestVersion?'],
+  [{ normalise: true }, 'has no option normalise: did you mean normalize?'],
+  [{ useSchemaId: 1, autoRegister: true }, 'useSchemaId registers nothing, but autoRegister is true'],
+])('a registry and a serde reject %j', (options, text) => {
+  expect(() => new SchemaRegistry(options)).toThrow(text)
+  expect(() => registry.avro(COUNT, options)).toThrow(text)
+})
 
 it('a reference that stands for two paths is warned of', () =>
   withRig(async ({ producer, warnings }) => {

@@ -30,7 +30,7 @@ import type { ClusterAddresses } from './cluster-addresses.ts'
 import type { ProcessRole } from './config/node-roles.ts'
 import { checkStartOptions, loadSettings, TEST_SETTINGS } from './embedded-server.ts'
 import type { RunningNode } from './node/node.ts'
-import { AddressInUseError, StartupError } from './startup/startup-error.ts'
+import { AddressInUseError } from './startup/startup-error.ts'
 
 /** The size and settings of a cluster to start. */
 export interface ClusterOptions {

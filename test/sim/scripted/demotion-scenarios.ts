@@ -237,7 +237,7 @@ const hungWithoutFlushes: ScriptedScenario = {
     load.client.produce('single', ['before'])
     const machine = world.addNode('acks-1')
     let producer: Producer
-    machine.start((env) => void (producer = new Producer({ bootstrap, env, acks: 1, idempotent: false })))
+    machine.start((env) => void (producer = new Producer({ bootstrap, env, acks: 1 })))
     world.runFor(1)
     const send = (value: string): unknown =>
       world.perform(machine, () => producer.send('data', { value }), RESUME_MS)

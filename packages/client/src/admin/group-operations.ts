@@ -10,7 +10,7 @@ import type { Cluster } from '../cluster/cluster.ts'
 import { findCoordinator } from '../cluster/find-coordinator.ts'
 import { splitIntoRequests } from '../cluster/request-chunks.ts'
 import { resultOrError, runBatchOperation } from '../cluster/batch-operation.ts'
-import { BrokerError, ConfigError } from '../errors.ts'
+import { BrokerError } from '../errors.ts'
 import type { RequiredAcls } from '../missing-acl.ts'
 import type { CallScope } from '../retry/call-scope.ts'
 import { findOffsetEpochs } from './offset-epochs.ts'
@@ -164,7 +164,7 @@ export async function alterGroupOffsets(
 ): Promise<void> {
   requireList('alterGroupOffsets', offsets, { topic: 'orders', partition: 0, offset: 42 })
   for (const { offset } of offsets) requireBetween('offset', offset, -2, Number.MAX_SAFE_INTEGER)
-  if (!allowNegative) rejectNegativeOffsets(group, offsets)
+  if (!allowNegative) warnOfNegativeOffsets(cluster, group, offsets)
   const keys = offsets.map((target) => partitionName(target))
   const batch = { what: `alter offsets of group ${group}`, keys }
   let epochs: ReadonlyMap<string, LeaderEpoch> | undefined
@@ -217,15 +217,19 @@ export async function alterGroupOffsets(
   })
 }
 
-/** kafkajs resets a group by committing −1 or −2, which consumers treat as no offset. */
-function rejectNegativeOffsets(group: string, offsets: readonly OffsetTarget[]): void {
-  const target = offsets.find(({ offset }) => offset < 0)
-  if (target === undefined) return
-  throw new ConfigError(
-    `the offset ${target.offset} for ${partitionName(target)} would leave group ${group} without an offset there. ` +
+/**
+ * kafkajs resets a group by committing −1 or −2, which consumers treat as no offset. The caller may intend such a reset, so
+ * negative offsets cause a warning instead of an error.
+ */
+function warnOfNegativeOffsets(cluster: Cluster, group: string, offsets: readonly OffsetTarget[]): void {
+  for (const target of offsets) {
+    if (target.offset >= 0) continue
+    const problem =
+      `the offset ${target.offset} for ${partitionName(target)} leaves group ${group} without an offset there. ` +
       "listOffsets gives -1 for a time after the last record: use the offset at 'latest' then. " +
-      'To remove an offset, call deleteGroupOffsets or pass allowNegative: true',
-  )
+      'To remove an offset, call deleteGroupOffsets or pass allowNegative: true'
+    cluster.warnings.warn(`negative-offset:${group}`, problem, { group })
+  }
 }
 
 /** @throws BrokerError GROUP_SUBSCRIBED_TO_TOPIC while a member reads the topic */

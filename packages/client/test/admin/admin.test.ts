@@ -367,25 +367,25 @@ describe('an admin call from JavaScript', () => {
   it.each([
     ['createTopics', { name: 'trips' }, 'numPartitions', 'partitions'],
     ['createTopics', { name: 'trips' }, 'replicas', 'replicationFactor'],
+    ['createTopics', { name: 'trips' }, 'config', 'configs'],
     ['createTopics', { name: 'trips' }, 'configEntries', 'configs'],
     ['createTopics', { name: 'trips' }, 'replicaAssignment', 'assignments'],
     ['createPartitions', { name: 'flights', totalPartitions: 6 }, 'newAssignments', 'assignments'],
     ['alterConfigs', flights, 'configs', 'set'],
     ['alterConfigs', flights, 'configEntries', 'set'],
     ['alterConfigs', flights, 'delete', 'remove'],
-    ['alterPartitionReassignments', place, 'targetReplicas', 'replicas'],
-  ] as const)('%s of %j warns of %s, and names %s', async (method, item, wrong, right) => {
+  ] as const)('%s of %j rejects %s, and names %s', async (method, item, wrong, right) => {
     const fake = await FakeCluster.start(1)
-    fake.createTopic('flights')
-    const warnings: string[] = []
-    const log = { debug() {}, info() {}, warn: (_: object, text: string) => warnings.push(text), error() {} }
-    const admin = new Admin({ bootstrap: fake.bootstrap, env: fake.env, log })
-    // The warning comes before the request, so the answer does not matter.
-    const call = Promise.allSettled([admin[method]([{ ...item, [wrong]: 3 }] as never)])
-    expect(warnings).toEqual([
-      `an item of ${method} has no option ${wrong}, and ignores it: did you mean ${right}?`,
-    ])
-    await admin.close()
-    await fake.until(call)
+    await using admin = new Admin({ bootstrap: fake.bootstrap, env: fake.env })
+    await expect(admin[method]([{ ...item, [wrong]: 3 }] as never)).rejects.toThrow(
+      `an item of ${method} has no option ${wrong}: did you mean ${right}?`,
+    )
+  })
+
+  it('a reassignment without replicas is rejected, and cancels nothing', async () => {
+    const fake = await FakeCluster.start(1)
+    await using admin = new Admin({ bootstrap: fake.bootstrap, env: fake.env })
+    const misspelled = [{ ...place, targetReplicas: [1] }]
+    await expect(admin.alterPartitionReassignments(misspelled as never)).rejects.toThrow('needs replicas')
   })
 })

@@ -1,4 +1,4 @@
-import { Admin, Cluster, type ClientOptions, type Logger, warnOfUnknownOptions } from '@millrace/client'
+import { Cluster, type ClientOptions, type Logger } from '@millrace/client'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 
 const bootstrap = '127.0.0.1:9092'
@@ -42,19 +42,6 @@ describe('warnings', () => {
     for (const cause of ['1000', '0']) warnings.warn(cause, cause)
     expect(log.lines.slice(1001)).toEqual([['warn', {}, '0']])
   })
-
-  it('name an unknown option and the nearest one, and never its value', () => {
-    const log = logger()
-    const options = { bootstrap, log, clientID: 'x', requestTimeout: 1, password: 'secret' }
-    const admin = new Admin(options)
-    expect(log.lines.map(([, , message]) => message)).toEqual([
-      'Admin has no option clientID, and ignores it: did you mean clientId?',
-      'Admin has no option requestTimeout, and ignores it: did you mean requestTimeoutMs?',
-      'Admin has no option password, and ignores it',
-    ])
-    expect(JSON.stringify([log.lines, admin])).not.toContain('secret')
-    expect(() => warnOfUnknownOptions(open().warnings, 'read', null as never, [])).not.toThrow()
-  })
 })
 
 describe('log', () => {
@@ -73,9 +60,7 @@ describe('log', () => {
     })
   })
 
-  it('is ignored with a warning when it is no logger', () => {
-    const emit = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
-    open({ log: true as never })
-    expect(emit.mock.calls[0]![0]).toContain('log is ignored')
+  it('is rejected when it is no logger', () => {
+    expect(() => open({ log: true as never })).toThrow('log must be a logger with the methods debug, info')
   })
 })

@@ -165,8 +165,10 @@ test.each([
   [{ sasl: { mechanism: 'oauthbearer', token: 'text' } }, /must be a function/],
   [
     { ssl: true, tls: false, sasl: { mechanism: 'plain', username: 'ann', password: 'x' } },
-    /ssl asks for TLS/,
+    /ssl is another name for tls, but the two differ/,
   ],
+  [{ ssl: { ca: 'a' }, tls: true }, /ssl is another name for tls, but the two differ/],
+  [{ ssl: { crl: 'a' } }, /ssl has no option crl/],
   [{ ssl: { cert: ['a', 'b'] } }, /ssl.cert has 2 entries/],
   [{ tls: 'false' }, /tls must be true, false or an object/],
   [{ bootstrap: 'SASL_SSL://localhost' }, /needs authentication/],
@@ -179,16 +181,14 @@ test.each([
 test.each([
   [true, {}],
   [
-    { ca: ['a'], cert: ['c'], key: [{ pem: 'k', passphrase: 'p' }], secureContext: {} },
+    { ca: ['a'], cert: ['c'], key: [{ pem: 'k', passphrase: 'p' }], crl: null },
     { ca: ['a'], cert: 'c', key: 'k', passphrase: 'p' },
   ],
 ])("kafkajs's ssl %j turns TLS on", async (ssl, tls) => {
   const env = nodeClientEnv()
   const withTls = vi.fn(() => ({ dial: vi.fn(), options: () => ({}) }))
-  const log = { debug() {}, info() {}, warn: vi.fn(), error() {} }
-  await new Admin({ bootstrap: 'localhost', ssl, log, env: { ...env, net: { ...env.net, withTls } } }).close()
+  await new Admin({ bootstrap: 'localhost', ssl, env: { ...env, net: { ...env.net, withTls } } }).close()
   expect(withTls.mock.calls).toEqual([[tls]])
-  expect(log.warn).toHaveBeenCalledTimes(ssl === true ? 0 : 1)
 })
 
 test('a client with checkServerIdentity has no heartbeat thread, which could not call it', () => {

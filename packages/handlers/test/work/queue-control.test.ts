@@ -64,7 +64,7 @@ volumeTest('a worker whose group was deleted during an outage prepares it again,
     rig.sim.cutOff('worker')
     await rig.sim.sleep(50_000)
     await rig.admin.deleteGroups(['billing'])
-    await rig.admin.alterConfigs([{ type: 'group', name: 'billing', delete: ['share.auto.offset.reset'] }])
+    await rig.admin.alterConfigs([{ type: 'group', name: 'billing', remove: ['share.auto.offset.reset'] }])
     await rig.send(3)
     rig.sim.heal('worker')
     await rig.sim.waitFor(() => done.length === 3)

@@ -226,7 +226,7 @@ describe('mistakes', () => {
   it.each<[string, (sim: Simulation) => unknown]>([
     ["there is no node or application '1'; there are: 1", (sim) => sim.kill('1')],
     ['there is an application a already', (sim) => ['a', 'a'].map((name) => sim.start(name, () => {}))],
-    ['faults must list some of crash, ', (sim) => sim.chaos({ faults: ['fire' as never] })],
+    ['faults must be a list of some of crash, ', (sim) => sim.chaos({ faults: ['fire' as never] })],
     ['must be a number of milliseconds, 0 or more, not NaN', (sim) => sim.sleep(Number.NaN)],
     ['count must be a whole number', (sim) => sim.waitForRecords('orders', undefined as never)],
     ['0 of 1 records after 120 s: there is no topic orders', (sim) => sim.waitForRecords('orders', 1)],
@@ -245,7 +245,7 @@ describe('mistakes', () => {
   it('before and after a run are refused', async () => {
     const kept: Simulation[] = []
     const keep = (sim: Simulation): number => kept.push(sim)
-    await expect(simulate({ seed: '7' as never }, keep)).rejects.toThrow("to 4294967295, not '7'")
+    await expect(simulate({ seed: '7' as never }, keep)).rejects.toThrow('to 4294967295, not the string "7"')
     await expect(simulate({ runs: 0 }, keep)).rejects.toThrow('runs must be a whole number from 1')
     await expect(simulate({ config: { tea: 1 } }, keep)).rejects.toMatchObject({ code: 'CONFIG_INVALID' })
     await simulate({ seed: 1 }, keep)
