@@ -12,12 +12,23 @@ const bootstrap = '127.0.0.1:9092'
 function probesOf({ min, max, item, alternatives = [] }: AnyOption): [unknown, boolean][] {
   if (item !== undefined) return probesOf(item).map(([value, isValid]) => [[value], isValid])
   if (min === undefined || max === undefined) return alternatives.flatMap(probesOf)
-  return [[min, true], [max, true], [min - 1, false], [max + 1, false], [min + 0.5, false], [NaN, false]]
+  return [
+    [min, true],
+    [max, true],
+    [min - 1, false],
+    [max + 1, false],
+    [min + 0.5, false],
+    [NaN, false],
+  ]
 }
 
 it('finds the tables, also those that are not exported', () => {
   expect(SOURCE_TABLES.map(({ name }) => name)).toEqual(
-    expect.arrayContaining(['client CLIENT_OPTIONS', 'client listTransactions', 'producer-client SCHEDULE_OPTIONS']),
+    expect.arrayContaining([
+      'client CLIENT_OPTIONS',
+      'client listTransactions',
+      'producer-client SCHEDULE_OPTIONS',
+    ]),
   )
 })
 
@@ -28,9 +39,10 @@ it.each(SOURCE_TABLES)('$name keeps its bounds', ({ table }) => {
     // A default of null stands for "none".
     if (option.default !== undefined && option.default !== null) probes.push([option.default, true])
     for (const [value, isValid] of probes)
-      expect(findOptionProblem('call', { [name]: option }, { [name]: value }), `${name}: ${String(value)}`).toEqual(
-        isValid ? null : expect.stringContaining(`${name} must be`),
-      )
+      expect(
+        findOptionProblem('call', { [name]: option }, { [name]: value }),
+        `${name}: ${String(value)}`,
+      ).toEqual(isValid ? null : expect.stringContaining(`${name} must be`))
   }
 })
 
@@ -39,7 +51,9 @@ it.each([
   ['Producer', Producer, /^ClientOptions|\bProducerOptions/],
   ['Consumer', Consumer, /^(Client|Consumer|Group)Options/],
 ])('%s applies its tables', (_, Client, type) => {
-  const options = SOURCE_TABLES.filter((each) => type.test(each.type)).flatMap(({ table }) => Object.entries(table))
+  const options = SOURCE_TABLES.filter((each) => type.test(each.type)).flatMap(({ table }) =>
+    Object.entries(table),
+  )
   expect(options.length).toBeGreaterThan(20)
   for (const [name, option] of options)
     for (const [value] of probesOf(option).filter(([, isValid]) => !isValid))

@@ -25,11 +25,18 @@ async function tablesOf(path: string): Promise<SourceTable[]> {
   const url = `${pathToFileURL(join(root, path)).href}?tables`
   const withExport = `${source}\nexport const tables = [${found.map(([, name]) => name).join(', ')}]`
   const hooks = registerHooks({
-    load: (given, context, next) => ({ ...next(given, context), ...(given === url && { source: withExport }) }),
+    load: (given, context, next) => ({
+      ...next(given, context),
+      ...(given === url && { source: withExport }),
+    }),
   })
   const { tables } = await import(url).finally(() => hooks.deregister())
   const [, packageName] = path.split(/[/\\]/)
-  return found.map(([, name, type], index) => ({ name: `${packageName} ${name}`, type: type!, table: tables[index] }))
+  return found.map(([, name, type], index) => ({
+    name: `${packageName} ${name}`,
+    type: type!,
+    table: tables[index],
+  }))
 }
 
 export const SOURCE_TABLES: SourceTable[] = []

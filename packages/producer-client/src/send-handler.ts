@@ -88,7 +88,9 @@ export class SendHandler {
       return Promise.reject(
         new ConfigError('send takes one record: for a list, use sendMany(topic, records)'),
       )
-    const problem = options === undefined ? null : findOptionProblem('send', CALL_OPTIONS, options)
+    // In BullMQ's `add(name, data)` the data would pass for options, but the error about the record is the clearer one.
+    const hasOptions = options !== undefined && typeof record === 'object'
+    const problem = hasOptions ? findOptionProblem('send', CALL_OPTIONS, options) : null
     if (problem !== null) return Promise.reject(new ConfigError(problem))
     return this.#tracer === null
       ? this.#send(pipeline, topic, record, options)

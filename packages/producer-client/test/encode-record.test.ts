@@ -31,5 +31,7 @@ it.each([
 })
 
 it('rejects a misspelled option', async () => {
-  await expect(producerRig({ lingerMS: 1 })).rejects.toThrow('Producer has no option lingerMS: did you mean lingerMs?')
+  await expect(producerRig({ lingerMS: 1 })).rejects.toThrow(
+    'Producer has no option lingerMS: did you mean lingerMs?',
+  )
 })

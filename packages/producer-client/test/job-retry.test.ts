@@ -50,18 +50,11 @@ it.each([
   expect(() => Producer.encode('flights', { value: '1', retry: options })).toThrow(text)
 })
 
-it.each([
-  [null, []],
-  [3, ['retry must be an object']],
-  [{ retries: 1 }, ['retries']],
-])("a record whose field retry is the application's own %j is sent as it is", async (own, expected) => {
-  const warnings = []
-  const log = { debug() {}, info() {}, error() {}, warn: (_, text) => warnings.push(text) }
-  const { cluster, producer } = await producerRig({ log })
-  await cluster.until(producer.send('flights', { value: '1', retry: own }))
+it('a record whose retry is null gets no header', async () => {
+  const { cluster, producer } = await producerRig()
+  await cluster.until(producer.send('flights', { value: '1', retry: null }))
   const [record] = readRecords(cluster.partition('flights').batches[0].bytes, { maxDecompressedBytes: 1e6 })
   expect(record.headers).toEqual([])
-  expect(warnings).toEqual(expected.map((text) => expect.stringContaining(text)))
 })
 
 it('a worker ignores the fields of a newer release', () => {

@@ -1225,7 +1225,7 @@ describe('flush and close', () => {
 describe('options', () => {
   it.each([
     [{ acks: 2 as never }, "acks must be 0, 1 or 'all'"],
-    [{ compression: 'brotli' as never }, 'compression must be one of none, gzip'],
+    [{ compression: 'brotli' as never }, "compression must be 'none', 'gzip'"],
     [{ partitioner: 'sticky' as never }, "partitioner must be 'default', 'round-robin' or a function"],
     [{ batchBytes: 0 }, 'batchBytes must be'],
     [{ batchBytesMax: 2 ** 25 }, 'batchBytesMax must be a whole number from 1 to 1048576'],

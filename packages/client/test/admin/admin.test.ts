@@ -141,10 +141,10 @@ describe('admin client', () => {
       const { fake, admin } = await rig()
       fake.nativeWire = wire
       await expect(
-        fake.until(admin.createTopics([{ name: 'flights', partitions: 2.5 }])),
+        fake.until(admin.createTopics([{ name: 'flights', partitions: 2 ** 31 }])),
       ).rejects.toMatchObject({
         code: 'CONFIG',
-        message: expect.stringMatching(/2\.5 is not a int32$/),
+        message: expect.stringMatching(/2147483648 is not a int32$/),
       })
     },
   )

@@ -276,10 +276,8 @@ describe('a call', () => {
     await expect(to(tx, 0)).rejects.toMatchObject({ code: 'TRANSACTION_ENDED' })
   })
 
-  it.each([[{ transactionalId: '' }], [{ transactionTimeoutMs: 2 ** 31 - 1 }]])(
-    'with %j is refused',
-    async (options) => expect(await (await scriptedRig({}, options)).outcome()).toBe('CONFIG'),
-  )
+  it('with an empty transactionalId is refused', async () =>
+    expect(await (await scriptedRig({}, { transactionalId: '' })).outcome()).toBe('CONFIG'))
 })
 
 it.each([

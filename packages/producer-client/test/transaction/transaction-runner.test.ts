@@ -168,7 +168,7 @@ describe.each([
 
 it('sends outside of transactions as before, and fences nobody', () =>
   inSimulation({}, async ({ producer, stored, tap }) => {
-    const plain = producer({ acks: 1, transactionTimeoutMs: 'any' })
+    const plain = producer({ acks: 1 })
     await plain.send('a', { value: '1' })
     await producer().send('a', { value: '2' })
     expect(tap.seen.filter(({ api, body }) => body.transactionalId || api === 'FindCoordinator')).toEqual([])
@@ -199,7 +199,7 @@ it('names the remedy for bad input', () =>
     const message = async (options, body = () => {}) =>
       (await failure(producer(options).transaction(body))).message
     expect(await message({ transactionalId: undefined })).toContain("transactionalId: 'payments-1'")
-    expect(await message({ transactionTimeoutMs: 0 })).toContain('transactionTimeoutMs')
+    expect(() => producer({ transactionTimeoutMs: 0 })).toThrow('transactionTimeoutMs')
     expect(await message({ transactionTimeoutMs: 3_600_000 })).toContain(
       'transaction.max.timeout.ms: lower it',
     )
