@@ -99,6 +99,7 @@ export interface ClientOptions {
   readonly sharing?: ConnectionSharing | undefined
 }
 
+/** The option table of `ClientOptions`. */
 export const CLIENT_OPTIONS = {
   bootstrap: anything(),
   findBrokers: callback(),
@@ -129,6 +130,7 @@ export const CLIENT_OPTIONS = {
 /** `ClientOptions` with the defaults filled in. Secrets are left out, because applications may print a client. */
 export type ResolvedClientOptions = OptionValues<typeof CLIENT_OPTIONS, ClientOptions>
 
+/** The names in `ClientOptions`. */
 export const CLIENT_OPTION_NAMES: readonly string[] = Object.keys(CLIENT_OPTIONS)
 
 /**

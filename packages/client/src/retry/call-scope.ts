@@ -9,6 +9,7 @@ export interface CallOptions {
   readonly signal?: AbortSignal | undefined
 }
 
+/** The option table of `CallOptions`. */
 export const CALL_OPTIONS = {
   // Callers pass what is left of a deadline, which may be a fraction or already over, and `Infinity`.
   timeoutMs: custom<number>(

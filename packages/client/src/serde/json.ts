@@ -34,6 +34,7 @@ export interface JsonOptions {
   readonly allowNaN?: boolean | undefined
 }
 
+/** The option table of `JsonOptions`. */
 export const JSON_OPTIONS = {
   async: flag(),
   bigNumbers: oneOf(['bigint', 'string', 'round']),
