@@ -5,7 +5,6 @@ import {
   assert,
   callback,
   custom,
-  describeUnknownOption,
   either,
   flag,
   int,
@@ -19,7 +18,6 @@ import type {
   AnyOptionTable,
   ClientEnv,
   ForeignNames,
-  KnownOptions,
   OptionTable,
   OptionValues,
   TlsOptions,
@@ -130,9 +128,6 @@ export const CLIENT_OPTIONS = {
 /** `ClientOptions` with the defaults filled in. Secrets are left out, because applications may print a client. */
 export type ResolvedClientOptions = OptionValues<typeof CLIENT_OPTIONS, ClientOptions>
 
-/** The names in `ClientOptions`. */
-export const CLIENT_OPTION_NAMES: readonly string[] = Object.keys(CLIENT_OPTIONS)
-
 /**
  * The options of `Producer` and `Consumer`. Every client accepts them, so that clients can share one options object. They are
  * repeated here because no client's bundle has the other's table; test/tidy/option-bounds.test.ts compares them.
@@ -169,31 +164,6 @@ export function brokerTimeoutMs(requestTimeoutMs: number): number {
 /** Leaves unknown names to the client that owns the cluster, which has more options. @throws ConfigError for an invalid value */
 export function resolveClientOptions(options: ClientOptions): ResolvedClientOptions {
   return resolveOptions('Cluster', CLIENT_OPTIONS, options, { ignored: Object.keys(options) })
-}
-
-/** The defaults, overridden by the options that are present and not undefined. */
-export function withDefaults<Resolved extends object>(
-  defaults: Resolved,
-  options: { readonly [Key in keyof Resolved]?: Resolved[Key] | undefined },
-): Resolved {
-  const resolved = { ...defaults }
-  for (const key of Object.keys(defaults) as (keyof Resolved)[]) {
-    const value = options[key]
-    if (value !== undefined) resolved[key] = value as Resolved[typeof key]
-  }
-  return resolved
-}
-
-/**
- * @throws ConfigError that names the first unknown option
- */
-export function rejectUnknownOptions<Options>(
-  what: string,
-  options: Options | undefined,
-  known: KnownOptions<NoInfer<Options>>,
-): void {
-  const problem = describeUnknownOption(what, options, known)
-  if (problem !== null) throw new ConfigError(problem)
 }
 
 /** @throws ConfigError unless the option is a whole number within the bounds */

@@ -75,15 +75,7 @@ export { formatEndpoint } from '@millrace/base'
 export { parseBootstrap } from './bootstrap.ts'
 export type { FindBrokers } from './bootstrap.ts'
 export { createConnectionSharing, identifyUser } from './cluster/shared-connections.ts'
-export {
-  brokerTimeoutMs,
-  checkClientOptions,
-  CLIENT_OPTION_NAMES,
-  CLIENT_OPTIONS,
-  rejectUnknownOptions,
-  requireBetween,
-  withDefaults,
-} from './client-options.ts'
+export { brokerTimeoutMs, checkClientOptions, CLIENT_OPTIONS, requireBetween } from './client-options.ts'
 export { checkOptions, resolveOptions } from './check-options.ts'
 export type { ClientOptions, ResolvedClientOptions } from './client-options.ts'
 export type { TlsMaterial, TlsOptions } from '@millrace/credentials'
@@ -131,7 +123,6 @@ export type { Logger } from './observe/logger.ts'
 export { MessagingTracer } from './observe/messaging-tracer.ts'
 export type { MessagingSpan } from './observe/messaging-tracer.ts'
 export type { OpenTelemetryApi, TracingOptions } from './observe/tracing-options.ts'
-export { warnOfUnknownOptions } from '@millrace/base'
 export { processWarnings } from './observe/warnings.ts'
 export type { Warnings } from './observe/warnings.ts'
 export { backoffMs } from '@millrace/base'
