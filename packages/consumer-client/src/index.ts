@@ -148,6 +148,8 @@ export type {
   GroupOffset,
   GroupOffsets,
   IsolationLevel,
+  JsonOf,
+  JsonSerde,
   MillraceErrorCode,
   OpenTelemetryApi,
   PasswordLogin,

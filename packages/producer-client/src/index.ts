@@ -51,6 +51,8 @@ export type {
   ClientOptions,
   GroupOffset,
   GroupOffsets,
+  JsonOf,
+  JsonSerde,
   Logger,
   MillraceErrorCode,
   OpenTelemetryApi,

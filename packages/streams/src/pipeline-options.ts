@@ -79,9 +79,9 @@ export interface StreamAggregateOptions<Item, Sum> extends Aggregation<Item, Sum
 /** Options of a stream's `aggregate` without a window. */
 export interface TotalOptions<Item, Sum> extends Pick<
   StreamAggregateOptions<Item, Sum>,
-  'initial' | 'add' | 'serde' | 'order'
+  'initial' | 'add' | 'serde' | 'inPlace' | 'order'
 > {
-  /** Leave it out. A key's total is kept for ever, and no record is late. */
+  /** Leave it out. A key's total is kept until `add` returns null, and no record is late. */
   readonly window?: undefined
   /** How long records wait for older ones, with the order `event-time`. Still older ones are added at once. Default 1,000. */
   readonly graceMs?: number | undefined
@@ -115,7 +115,7 @@ export interface TableJoinOptions<Value, RowMessage, Row, Result, Kind> extends 
 
 /** The second argument of the handlers of a stream's `process`. */
 export interface ProcessContext<Result> extends Omit<StateAttempt, 'origin'> {
-  /** Passes a value to the next step, with the current key and event time, when the handler has ended. Don't change it until then. */
+  /** Passes a copy of the value to the next step, with the current key and event time, when the handler has ended. */
   readonly emit: (value: Result) => void
   /** Writes to other topics, exactly once. */
   readonly output: Output

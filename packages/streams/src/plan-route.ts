@@ -161,11 +161,11 @@ function planSingleStep(planner: StagePlanner, sources: readonly Branch[], call:
   if (call.method === 'join') {
     if (sources.length !== 2) throw new ConfigError('join takes two different topics, and then its options')
     const joined = planner.add(new JoinStep('', options, { topics: [...planner.sources.keys()] }), ...sources)
-    return planner.add(new SinkStep(to, { keepsKeyBytes: true, allowsNaN: true }), joined)
+    return planner.add(new SinkStep(to, { keepsKeyBytes: true }), joined)
   }
   if (sources.length !== 1) throw new ConfigError('aggregate takes one topic: merge several in a pipeline')
   const keyed = by === undefined ? sources[0]! : planner.repartition('', by, sources[0]!)
-  const sink = new SinkStep(to, { keepsKeyBytes: by === undefined, allowsNaN: true })
+  const sink = new SinkStep(to, { keepsKeyBytes: by === undefined })
   const step = new WindowStep('', options, { hasBy: by !== undefined, writesJson: sink.writesJson })
   return planner.add(sink, planner.add(step, keyed))
 }

@@ -1,5 +1,5 @@
 /** What applications pass to, and get from, `Consumer.transform`, `Consumer.aggregate` and `Consumer.join`. */
-import type { Serde, Topic } from '@millrace/client'
+import type { JsonSerde, Serde, Topic } from '@millrace/client'
 import type { Attempt, Output, OutputOptions, RunOptions, Store, WindowResult } from '@millrace/handlers'
 import type { ConsumedTopic, Message, MessageOf } from '@millrace/reader'
 
@@ -146,9 +146,15 @@ export interface Aggregation<Item, Sum> {
   /** Merges the aggregates of two sessions. Required for session windows. */
   readonly merge?: ((earlier: Sum, later: Sum) => NoInfer<Sum>) | undefined
   /** How aggregates are stored. Default: JSON that also keeps Date, Set, Map, bigint and bytes. */
-  readonly serde?: Serde<NoInfer<Sum>> | undefined
+  readonly serde?: Serde<NoInfer<Sum>> | JsonSerde<NoInfer<Sum>> | undefined
   /** `final`, the default: one result when a window closes. `updates`: one for each record. */
   readonly emit?: 'final' | 'updates' | undefined
+  /**
+   * If true, `add` changes the aggregate itself instead of a copy, which is faster for a large one. You promise that `add` has no
+   * side effects, shares no object of the aggregate with the program or with another part of it, and returns what the serde gives
+   * back unchanged. Default false.
+   */
+  readonly inPlace?: boolean | undefined
 }
 
 /** Options of `consumer.aggregate`. */

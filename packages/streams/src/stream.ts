@@ -1,7 +1,7 @@
 /** The builder of pipelines. A `Stream` only describes steps, so several runs can use the same one. */
 import { ConfigError, rejectUnknownOptions } from '@millrace/client'
 import type { SkipOverloadIf, Topic } from '@millrace/client'
-import type { WindowResult } from '@millrace/handlers'
+import type { Attempt, WindowResult } from '@millrace/handlers'
 import { parseSubscription } from '@millrace/reader'
 import type { ConsumedTopic, Message } from '@millrace/reader'
 import type {
@@ -113,10 +113,10 @@ export class Stream<Key, Value> {
 
   /** Replaces each record's value. `valueOf` may be asynchronous. */
   map<Result>(valueOf: (record: StreamRecord<Key, Value>) => Result): Stream<Key, Awaited<Result>>
-  /** Calls `valueOf` for several records at once, and passes the results on in the records' order. */
+  /** Calls `valueOf` for several records at once, and passes the results on in the records' order. `signal` aborts when a call's result is no longer wanted. */
   map<Result>(
     name: string,
-    valueOf: (record: StreamRecord<Key, Value>) => Result,
+    valueOf: (record: StreamRecord<Key, Value>, attempt: Pick<Attempt, 'signal'>) => Result,
     options: MapOptions,
   ): Stream<Key, Awaited<Result>>
   map(first: unknown, valueOf?: unknown, options?: MapOptions): Stream<Key, unknown> {
@@ -205,6 +205,7 @@ export class Stream<Key, Value> {
           initial: true,
           add: true,
           serde: true,
+          inPlace: true,
           order: true,
           graceMs: true,
         })

@@ -7,7 +7,7 @@ import type { JsonPath } from '@millrace/base'
 import { warnOfUnknownOptions } from '@millrace/base'
 import { ConfigError } from '../errors.ts'
 import { type BigNumbers, FlaggedJson, JsonDecoder } from './json-decoder.ts'
-import { JsonEncoder } from './json-encoder.ts'
+import { JsonEncoder, type JsonOf } from './json-encoder.ts'
 import { convertIntegers, rejectsBigint } from './json-integers.ts'
 import { fieldName, fieldPattern, findPart, partAt } from './json-path.ts'
 import { SerdeWarnings, type Warn, warnProcess, withWarnings } from './serde-warnings.ts'
@@ -29,7 +29,7 @@ export interface JsonOptions {
    * integer is a `bigint` if a number would have other digits, and a decimal is rounded with a warning.
    */
   readonly bigNumbers?: 'bigint' | 'string' | 'round' | undefined
-  /** If true, producers store NaN, infinities and invalid dates as null, with a warning. By default, they reject them. */
+  /** If true, producers store NaN, infinities and invalid dates as null. By default, they reject them. */
   readonly allowNaN?: boolean | undefined
 }
 
@@ -40,6 +40,12 @@ const OPTION_NAMES = Object.keys({ async: true, bigNumbers: true, allowNaN: true
 const BIG_NUMBERS: readonly (BigNumbers | undefined)[] = [undefined, 'bigint', 'string', 'round']
 /** The `encode` and `decode` functions of the serdes that `json()` has made without any argument. */
 const plainFunctions = new WeakSet<object>()
+
+/** The serde `json<T>()`. Consumers get the JSON form of a `T`, which producers accept too. State gives back the `T` itself. */
+export interface JsonSerde<T> extends Serde<JsonOf<T>, T | JsonOf<T>> {
+  /** Exists only as a type. */
+  readonly '~value': T
+}
 
 /** Anything that JSON can hold; a consumer gets `unknown`. */
 export function json(): Serde<unknown>
@@ -57,7 +63,7 @@ export function json<Schema extends StandardSchema>(
   options?: JsonOptions,
 ): Serde<SchemaOutput<Schema>, SchemaInput<Schema>>
 /** JSON of type `T` without validation: for trusted topics, when every microsecond counts. @throws ConfigError */
-export function json<T>(options?: JsonOptions): Serde<T>
+export function json<T>(options?: JsonOptions): JsonSerde<T>
 export function json(first?: StandardSchema | JsonOptions, second?: JsonOptions): Serde<unknown> {
   const schema = '~standard' in Object(first) ? (first as StandardSchema) : undefined
   const options = (schema === undefined ? (first as JsonOptions | undefined) : undefined) ?? second
@@ -126,8 +132,6 @@ class JsonCodec implements SerdeValidation<unknown> {
     this.#validationMode = options.async === true ? 'async' : 'unknown'
     this.#decoder = new JsonDecoder(options.bigNumbers, warn)
     this.#encoder = new JsonEncoder({
-      warn,
-      hasTypes: this.#hasTypes,
       allowsBigint: !this.#warnsOfBigint,
       allowsNaN: options.allowNaN === true,
       isIgnored: (value, path, part) => this.#isIgnored(value, path, part),

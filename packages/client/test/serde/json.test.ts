@@ -176,24 +176,46 @@ describe('writing', () => {
     new Secret(),
     { toJSON: () => NaN },
     5n,
+    AMBIGUOUS_ID,
+    new Map(),
+    new Uint8Array(1),
+    new Int16Array(1),
+    new Account(),
+    { toJSON: () => new Account() },
   ])('%o is rejected with its field', (part) => {
     expect(() => json().encode({ a: [{ b: part }] })).toThrow(/^a\.0\.b: /)
     expect(() => json().encode(part)).toThrow(/^the value: /)
   })
 
-  it.each([
-    [new Date(0)],
-    [Buffer.from('a')],
-    [new Int16Array(1)],
-    [-0],
-    [undefined],
-    [() => 1],
-    [new Map()],
-    [new Account()],
-  ])('%o is stored as before, with a warning', (part) => {
+  it.each([undefined, () => 1, Symbol('a')])('%o is rejected in a list', (part) => {
+    expect(() => json().encode({ a: [part] })).toThrow(/^a\.0: /)
+  })
+
+  it.each([new Date(0), Buffer.from('a'), -0])('%o is written as JSON.stringify writes it', (part) => {
     const { serde, warnings } = rig()
-    expect(serde.encode({ a: [part] })).toBe(JSON.stringify({ a: [part] }))
-    expect(warnings).toEqual([expect.stringMatching(/^a\.\* of a JSON record is /)])
+    expect([serde.encode({ a: [part] }), warnings]).toEqual([JSON.stringify({ a: [part] }), []])
+  })
+
+  it('a part is checked at any depth, and after any number of good values', () => {
+    const serde = json()
+    for (let count = 0; count < 200; count += 1) serde.encode(new Point())
+    let value: unknown = new Account()
+    for (let depth = 0; depth < 100; depth += 1) value = Object.assign(new Point(), { x: value })
+    expect(() => serde.encode(value)).toThrow('private fields of this Secret. Give its class a toJSON method')
+  })
+
+  it('private methods and static fields are no content', () => {
+    class Color {
+      static readonly #white = '#fff'
+      readonly code = Color.#white
+      #format(): string {
+        return this.code
+      }
+      print(): string {
+        return this.#format()
+      }
+    }
+    expect(json().encode(new Color())).toBe('{"code":"#fff"}')
   })
 
   it('fields of a class, toJSON, undefined properties and lone surrogates need no warning', () => {
@@ -229,11 +251,8 @@ describe('writing', () => {
     ],
     ["a class's getter", new Priced()],
     ["a base class's getter", new (class extends Priced {})()],
-  ])('%s is left out with a warning that names it', (_name, part) => {
-    const { serde, warnings } = rig()
-    serde.encode(new Point())
-    expect(serde.encode({ a: [part] })).toBe(JSON.stringify({ a: [part] }))
-    expect(warnings).toEqual([expect.stringMatching(/^a\.\*.*total/)])
+  ])('%s is rejected by its name', (_name, part) => {
+    expect(() => json().encode({ a: [part] })).toThrow(/^a\.0: JSON would lose .*total/)
   })
 
   it('inherited methods and overridden defaults need no warning', () => {
@@ -250,13 +269,13 @@ describe('writing', () => {
     expect(() => json().encode(value)).toThrow('self.0: it contains itself')
   })
 
-  it('a part that no consumer gets, or NaN with allowNaN, is only warned of', () => {
+  it('a part that no consumer gets, or NaN with allowNaN, is accepted', () => {
     const typed = rig(z.object({ n: z.int(), extra: z.unknown().optional() }))
     expect(typed.serde.encode({ n: 1, cache: new Set([1]) })).toBe('{"n":1,"cache":{}}')
     expect(() => typed.serde.encode({ n: 1, extra: new Set([1]) })).toThrow('extra: ')
     const lenient = rig(undefined, { allowNaN: true })
     expect(lenient.serde.encode([NaN])).toBe('[null]')
-    expect([typed.warnings.length, lenient.warnings.length]).toEqual([1, 1])
+    expect([typed.warnings, lenient.warnings]).toEqual([[], []])
   })
 })
 

@@ -24,10 +24,10 @@ export interface OutputStamper {
  */
 const REGISTRY_WAIT_MS = 1000
 
+const RECORD_FIELDS = ['topic', 'partition', 'offset', 'timestamp', 'key', 'value', 'headers']
+
 export class AttemptOutput {
   readonly records: OutputRecord[] = []
-  /** Whether the handler has sent nothing, and returned what looks like a record. */
-  hasReturnedRecord = false
   /** The results of asynchronous validators. */
   #validations: Promise<Error | null>[] | null = null
   /** Callbacks that complete the records whose schema id is not known yet. */
@@ -87,7 +87,11 @@ export class AttemptOutput {
     this.#hasEnded = true
     if (this.records.length > 0) return
     const first: unknown = Array.isArray(result) ? result[0] : result
-    this.hasReturnedRecord = typeof first === 'object' && first !== null && 'value' in first
+    if (typeof first !== 'object' || first === null || !('value' in first)) return
+    if (Object.keys(first).every((name) => RECORD_FIELDS.includes(name)))
+      throw new TypeError(
+        'the handler has returned a record, which would not be written: call output.send(topic, record), and return nothing',
+      )
   }
 
   async #finish(result: unknown): Promise<void> {

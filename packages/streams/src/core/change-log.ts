@@ -92,7 +92,7 @@ export class ChangeLog {
       const replaces = earlier !== null && earlier.changeSetNumber === this.#number
       this.#writes[(write.index = replaces ? earlier.index : this.#writes.length)] = write
       this.openBytes += estimateWriteBytes(write) - (replaces ? estimateWriteBytes(earlier) : 0)
-      if (write.tail !== null) this.openBytes += write.tail.takeAddedBytes()
+      this.openBytes += write.tail?.takeAddedBytes?.() ?? 0
     }
   }
 
@@ -117,8 +117,8 @@ export function serializeTails(changeSets: readonly ChangeSet[]): void {
     for (const write of writes) if (write.tail !== null && write.slot.logged === write) write.tail.serialize()
 }
 
-export function estimateWriteBytes({ key, head }: StateWrite): number {
-  return WRITE_BYTES + key.length + (head?.length ?? 0)
+export function estimateWriteBytes({ key, head, tail }: StateWrite): number {
+  return WRITE_BYTES + key.length + (head?.length ?? 0) + (tail?.bytes ?? 0)
 }
 
 function clonePosition({

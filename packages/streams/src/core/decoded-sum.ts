@@ -1,5 +1,5 @@
 /**
- * A large aggregate that stays decoded while records are added, so that a record's cost does not depend on its size.
+ * An aggregate with `inPlace`, which stays decoded while records are added, so that a record's cost does not depend on its size.
  *
  * Adding changes the decoded value in place, but a failed attempt must change nothing, and a commit may need an earlier version.
  * So the versions share a log of the records that were added since the value was decoded, and an earlier one is rebuilt from it.
@@ -12,8 +12,7 @@ import type { ValueTail } from './state-table.ts'
 
 export interface SumCodec {
   decode(stored: string): unknown
-  /** @param count how many records were added to the value since it was decoded */
-  encode(value: unknown, count: number): string
+  encode(value: unknown): string
   /** Called if a version can't be rebuilt or encoded, although the attempts that made it have succeeded. */
   onInvalid(error: unknown): never
 }
@@ -87,7 +86,7 @@ export class DecodedSum implements ValueTail {
         this.#count === additions.length
           ? latest
           : additions.slice(0, this.#count).reduce((sum, addition) => addition(sum), codec.decode(base))
-      return (this.#stored = codec.encode(value, this.#count))
+      return (this.#stored = codec.encode(value))
     } catch (error) {
       return codec.onInvalid(error)
     }

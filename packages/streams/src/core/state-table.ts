@@ -14,8 +14,10 @@ import { rowHash } from './row-hash.ts'
 /** The end of a value, which is serialized only when the whole value is read, as by a commit. */
 export interface ValueTail {
   serialize(): string
-  /** The memory that it has come to hold since the last call, also on a tail that it replaces. */
-  takeAddedBytes(): number
+  /** The memory that it holds alone. */
+  readonly bytes?: number
+  /** The memory that it shares with the tails that it replaces, as far as no call has reported it yet. */
+  takeAddedBytes?(): number
 }
 
 /** The in-memory state of one key: its committed value and its latest uncommitted write. */

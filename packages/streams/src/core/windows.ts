@@ -9,7 +9,7 @@ export interface KeyView {
   readonly key: string
 }
 
-/** A serialized aggregate, or a large one that is serialized on demand. */
+/** A serialized aggregate, or one that is serialized on demand. */
 export type Sum = string | ValueTail
 
 /** A window with its aggregate. */

@@ -1,6 +1,6 @@
 /** Passes each record to all steps that take the same stream, one after another and in the same attempt. */
 import { MillraceError } from '@millrace/client'
-import { DataCopy } from './data-copy.ts'
+import { copyData } from './data-copy.ts'
 import { Envelope } from './envelope.ts'
 import { eachInOrder, isThenable } from './maybe-async.ts'
 import { Step } from './step.ts'
@@ -65,18 +65,14 @@ class BranchEnvelope extends Envelope {
   }
 
   override get key(): unknown {
-    return copyOf(this.#original.key)
+    return copyData(this.#original.key)
   }
 
   override get value(): unknown {
-    return (this.#copy ??= copyOf(this.#original.value))
+    return (this.#copy ??= copyData(this.#original.value))
   }
 
   override get isUnchanged(): boolean {
     return this.#original.isUnchanged
   }
-}
-
-function copyOf(value: unknown): unknown {
-  return typeof value === 'object' ? new DataCopy(value).value : value
 }

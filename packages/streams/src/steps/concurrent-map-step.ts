@@ -3,8 +3,10 @@
  * call. Entries are due at once, in the order of arrival. Their due time only keeps later steps from getting ahead of them.
  */
 import { requireBetween } from '@millrace/client'
+import type { Attempt } from '@millrace/handlers'
 import { isRun } from '../core/sorted-runs.ts'
 import { DEDUPLICATION_SHAPE } from '../core/stored-shape.ts'
+import { copyData } from './data-copy.ts'
 import type { Envelope } from './envelope.ts'
 import { andThen } from './maybe-async.ts'
 import { requireFunction } from './option-checks.ts'
@@ -20,6 +22,8 @@ interface Call {
   /** Null until the call starts. */
   result: Promise<unknown> | null
   isSettled: boolean
+  /** A call starts before the attempt that awaits it, so it needs a signal of its own. */
+  readonly controller: AbortController
 }
 
 /** One task's calls, oldest first. They may include one of a failed attempt, and may lack that of a restored entry. */
@@ -31,6 +35,8 @@ interface Calls {
   isAhead: boolean
 }
 
+type ValueOf = (record: Envelope, attempt: Pick<Attempt, 'signal'>) => unknown
+
 const CONCURRENCY_MAX = 10_000
 /** The due time before the watermark is known. */
 const EARLIEST_MS = -8.64e15
@@ -38,12 +44,12 @@ const EARLIEST_MS = -8.64e15
 export class ConcurrentMapStep extends SortStep {
   override readonly stores: readonly StoreSpec[]
   override readonly isDueAtOnce: boolean = true
-  readonly #valueOf: (record: Envelope) => unknown
+  readonly #valueOf: ValueOf
   readonly #concurrency: number
   readonly #calls = new WeakMap<TaskView, Calls>()
 
   /** @throws ConfigError */
-  constructor(name: string, valueOf: (record: never) => unknown, concurrency: number) {
+  constructor(name: string, valueOf: ValueOf, concurrency: number) {
     super(name, 0)
     requireFunction('the second argument of map', valueOf, 'async ({ value }) => …')
     requireBetween('the concurrency of map', concurrency, 1, CONCURRENCY_MAX)
@@ -51,7 +57,7 @@ export class ConcurrentMapStep extends SortStep {
       { ...SortStep.storeOf(name), isUnkeyed: true },
       { name: `_${name}-redriven`, shape: DEDUPLICATION_SHAPE, isUnkeyed: true },
     ]
-    this.#valueOf = valueOf as (record: Envelope) => unknown
+    this.#valueOf = valueOf
     this.#concurrency = concurrency
   }
 
@@ -66,7 +72,8 @@ export class ConcurrentMapStep extends SortStep {
     context.raiseFloor(this.firstTable, calls.dueMs)
     calls.isAhead = calls.dueMs > dueMs
     const entryKey = this.store(context, record, context.task.nextSequence(), calls.dueMs)
-    list.push(createCall(context, entryKey, record))
+    // The call may read the value after an earlier step has used the same object for its next record.
+    list.push(createCall(context, entryKey, record.isUnchanged ? record : record.withValue(copyData(record.value))))
     this.#startWaiting(context.task, list)
     return undefined
   }
@@ -90,19 +97,21 @@ export class ConcurrentMapStep extends SortStep {
     if (list === undefined) return this.#restoreCalls(context).then(() => this.onDue(context, entryKey))
     const call = this.#skipTo(list, entryKey)
     return andThen(this.take(context, entryKey), async (record) => {
-      const running = this.#start(call ?? createCall(context, entryKey, record))
+      const own = call ?? createCall(context, entryKey, record)
+      const running = this.#start(own)
       // A retry calls the function again.
       if (call !== undefined) list.shift()
+      if (!own.isSettled) abortWith(context.attempt.signal, [own])
       const value = await running
       this.#startWaiting(context.task, list)
-      return await this.forward(context, withResult(context, record, value))
+      return await this.forward(context, withResult(record, value))
     })
   }
 
   /** Drops the calls of failed attempts that come before the entry's own. */
   #skipTo(list: Call[], entryKey: string): Call | undefined {
     const at = list.findIndex((call) => call.entryKey === entryKey)
-    if (at > 0) list.splice(0, at)
+    if (at > 0) for (const { controller } of list.splice(0, at)) controller.abort()
     return at < 0 ? undefined : list[0]
   }
 
@@ -116,7 +125,13 @@ export class ConcurrentMapStep extends SortStep {
   #start(call: Call): Promise<unknown> {
     if (call.result !== null) return call.result
     const onSettled = (): void => void (call.isSettled = true)
-    call.result = (async () => requireResult('map', await this.#valueOf(call.record)))()
+    // Node creates a controller's signal, which is slow, only when it is first read.
+    const attempt = {
+      get signal() {
+        return call.controller.signal
+      },
+    }
+    call.result = (async () => requireResult('map', await this.#valueOf(call.record, attempt)))()
     // The record's due job gets the error.
     call.result.then(onSettled, onSettled)
     return call.result
@@ -138,10 +153,18 @@ export class ConcurrentMapStep extends SortStep {
     // The attempt may have timed out, and its retry may have been faster.
     if (this.#calls.has(task)) return
     this.#calls.set(task, { list, dueMs: task.floors[this.firstTable]!, isAhead: false })
+    abortWith(task.closing, list)
     this.#startWaiting(task, list)
   }
 }
 
 function createCall({ task }: StepContext, entryKey: string, record: Envelope): Call {
-  return { entryKey, sinceMs: task.wallMs, record, result: null, isSettled: false }
+  return { entryKey, sinceMs: task.wallMs, record, result: null, isSettled: false, controller: new AbortController() }
+}
+
+/** @param calls is read when the signal aborts */
+function abortWith(signal: AbortSignal, calls: readonly Call[]): void {
+  const abort = (): void => calls.forEach(({ controller }) => controller.abort(signal.reason))
+  if (signal.aborted) abort()
+  else signal.addEventListener('abort', abort, { once: true })
 }

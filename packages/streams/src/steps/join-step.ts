@@ -90,7 +90,7 @@ export class JoinStep extends Step {
       this.name === '' &&
       message.raw.value !== null &&
       !mayDecodeAsync(context.task.serdesOf(message.topic).value)
-    return isBytesEnough ? serializeBytes(message.raw.value) : serializeRecord(context, record, this.name)
+    return isBytesEnough ? serializeBytes(message.raw.value) : serializeRecord(record, this.name)
   }
 
   #deserialize(

@@ -13,6 +13,7 @@ import { loadTimers, storeTimers, withoutTimer, withTimer } from '../core/timer-
 import type { WriteBuffer } from '../core/write-buffer.ts'
 import type { ProcessContext } from '../pipeline-options.ts'
 import type { KeyState, KeyTimers, StateAttempt, Timer } from '../state-options.ts'
+import { copyData } from './data-copy.ts'
 import { EarlyTimers } from './early-timers.ts'
 import { Envelope } from './envelope.ts'
 import { andThen, eachInOrder, isThenable } from './maybe-async.ts'
@@ -104,7 +105,7 @@ export class KeyedStep extends Step {
   /** Passes the values that a handler call has emitted to the next step. */
   emit(context: StepContext, cause: Envelope, { id, emitted }: HandlerCall): unknown {
     return eachInOrder(emitted ?? [], (value, index) => {
-      const result = withResult(context, cause, value, `${id}#${index}`)
+      const result = withResult(cause, value, `${id}#${index}`)
       if (cause.stateKey !== null) result.series = this.seriesOf(cause.stateKey)
       return this.forward(context, result)
     })
@@ -264,8 +265,7 @@ class KeyAttempt implements KeyState {
 
   set<Input>(store: Store<unknown, Input>, value: Input): void {
     const table = this.#tableOf(store)
-    const { warnings } = this.#context.task.cluster
-    const stored = encodeValue(storeSerdeOf(store), value, `value for the store ${store.name}`, warnings)
+    const stored = encodeValue(storeSerdeOf(store), value, `value for the store ${store.name}`)
     if (stored === null) this.delete(store)
     else
       this.#draft.set(
@@ -422,7 +422,7 @@ export class HandlerCall implements StateAttempt, ProcessContext<unknown> {
   get emit(): (value: unknown) => void {
     return (value) => {
       this.#keyAttempt.requireRunning()
-      ;(this.emitted ??= []).push(value)
+      ;(this.emitted ??= []).push(copyData(value))
     }
   }
 }

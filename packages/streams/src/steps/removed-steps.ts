@@ -68,8 +68,6 @@ class RemovedBuffer extends SortStep {
 
 class ReportStep extends Step {
   onRecord(context: StepContext, record: Envelope): unknown {
-    const text = `the records that wait in the removed step ${this.name} are reported as late, because they have no place in the pipeline`
-    context.task.cluster.warnings.warn(`state:removed:${this.name}`, text)
     return context.reportLate(record, this.name, 'removed')
   }
 }

@@ -74,7 +74,7 @@ export class RepartitionStep extends Step {
     const groupWatermarkMs = context.groupWatermarkOf(this.topic)
     const isBy = this.name === ''
     const partition = hashPartition(newKey, task.partitionCountOf(this.topic))
-    const value = valueBytesOf(context, record, this.name)
+    const value = valueBytesOf(record, this.name)
     const kept = record.headersFor(isBy, record.isUnchanged)
     const packed = task.packsRecords ? packRecord(record, toStored(newKey), value, kept) : null
     if (packed !== null) return context.writePart({ topic: this.topic, partition, packed, groupWatermarkMs })

@@ -53,7 +53,7 @@ export class SortStep extends Step {
       )
     requireValidValue(record)
     const runs = this.#runsOf(task, message)
-    const packed = packRecord(record, view.key, valueBytesOf(context, record, this.name), message.headers)
+    const packed = packRecord(record, view.key, valueBytesOf(record, this.name), message.headers)
     if (packed !== null) return runs.add(view, time, packed)
     // A large record takes its place between the runs.
     runs.close()
@@ -88,7 +88,7 @@ export class SortStep extends Step {
     requireValidValue(record)
     // Ids repeat if a topic is recreated.
     while (draft.get(table, id + end).value !== null) id += '~'
-    draft.set(table, id + end, serializeRecord(context, record, this.name), dueMs)
+    draft.set(table, id + end, serializeRecord(record, this.name), dueMs)
     return id + end
   }
 

@@ -44,22 +44,21 @@ export class FunctionStep extends Step {
     return andThen(this.#call(this.itemOf(record)), (result) => {
       if (this.name === 'filter') return result ? this.forward(context, record) : undefined
       requireResult(this.name, result)
-      if (this.name === 'map') return this.forward(context, withResult(context, record, result))
+      if (this.name === 'map') return this.forward(context, withResult(record, result))
       if (!Array.isArray(result)) throw new TypeError('flatMap must return an array')
       return eachInOrder(result, (value, index) =>
-        this.forward(context, withResult(context, record, value, `${record.id}#${index}`)),
+        this.forward(context, withResult(record, value, `${record.id}#${index}`)),
       )
     })
   }
 }
 
-/** Warns if the result is `{ ...record, value }`, because all of that becomes the value. */
-export function withResult(context: StepContext, record: Envelope, result: unknown, id?: string): Envelope {
+/** @throws TypeError if the result is `{ ...record, value }`, because all of that would become the value */
+export function withResult(record: Envelope, result: unknown, id?: string): Envelope {
   const mark = (result as Partial<Envelope> | null | undefined)?.[MESSAGE_MARK]
   if (mark === record[MESSAGE_MARK] && !(result instanceof Envelope))
-    context.task.cluster.warnings.warn(
-      'step:copy',
-      'a step of a pipeline has returned or emitted a copy of its record, which becomes the value. Return only the new value, as in ({ value }) => ({ ...value, isPaid: true })',
+    throw new TypeError(
+      'a step has returned or emitted a copy of its record. Return only the new value, as in ({ value }) => ({ ...value, isPaid: true })',
     )
   return record.withValue(result, id)
 }
@@ -76,8 +75,8 @@ export class SinkStep extends Step {
   readonly #rawTopic: ResultTopic
   #tombstoneHeaders: MessageHeader[] | null = null
 
-  /** `keepsKeyBytes` ignores the topic's key serde. `allowsNaN` lets JSON write NaN and infinities as null. @throws ConfigError */
-  constructor(to: unknown, { keepsKeyBytes = false, allowsNaN = false } = {}) {
+  /** `keepsKeyBytes` ignores the topic's key serde. @throws ConfigError */
+  constructor(to: unknown, { keepsKeyBytes = false } = {}) {
     super('to')
     const given = (typeof to === 'string' ? topic(to, { value: json() }) : to) as
       | Partial<ResultTopic>
@@ -88,11 +87,7 @@ export class SinkStep extends Step {
       )
     this.writesJson = isPlainJsonSerde(given.value)
     const key = keepsKeyBytes ? raw() : (given.key ?? raw())
-    this.topic = {
-      name: given.name,
-      key,
-      value: this.writesJson && allowsNaN ? json({ allowNaN: true }) : given.value,
-    } as ResultTopic
+    this.topic = { name: given.name, key, value: given.value } as ResultTopic
     this.#rawTopic = { ...this.topic, value: raw() } as ResultTopic
   }
 

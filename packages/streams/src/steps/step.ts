@@ -42,6 +42,8 @@ export interface TaskView extends Pick<Route, 'serdesOf'> {
   readonly backlogMs: number
   /** Whether the task has lost its partitions, and its stores with them. */
   readonly isClosed: boolean
+  /** Aborts when the task closes. */
+  readonly closing: AbortSignal
   /** Whether the run looks for what crashes the process. The application's code must then run only within its own job. */
   readonly isSearching: boolean
   /** Whether several records may share one record of a repartition or changelog topic. */

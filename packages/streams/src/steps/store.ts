@@ -1,6 +1,6 @@
 /** Declares a store. */
 import { ConfigError, processWarnings, registrationOf, warnOfUnknownOptions } from '@millrace/client'
-import type { Serde } from '@millrace/client'
+import type { JsonSerde, Serde } from '@millrace/client'
 import type { Store } from '@millrace/handlers'
 import { requireDuration } from './option-checks.ts'
 
@@ -19,6 +19,17 @@ const NAME = /^[A-Za-z0-9][\w-]{0,63}$/
  * }, { stores: [balances] })
  * ```
  */
+export function store<Value>(
+  name: string,
+  serde: JsonSerde<Value>,
+  options?: { readonly ttlMs?: number | undefined },
+): Store<Value>
+/** Declares a store with any other serde. @throws ConfigError */
+export function store<Value, Input = Value>(
+  name: string,
+  serde: Serde<Value, Input>,
+  options?: { readonly ttlMs?: number | undefined },
+): Store<Value, Input>
 export function store<Value, Input = Value>(
   name: string,
   serde: Serde<Value, Input>,

@@ -1,11 +1,10 @@
 /** Converts to and from the stored form of state: Latin-1 strings, which take far less memory than `Buffer`s. */
 import { deserialize, serialize } from 'node:v8'
-import { asBuffer } from '@millrace/base'
-import { isPlainJsonSerde, registrationOf, SerdeError, warningsOf } from '@millrace/client'
-import type { Serde, Warnings } from '@millrace/client'
+import { asBuffer, stringifyExactJson } from '@millrace/base'
+import { isPlainJsonSerde, registrationOf, SerdeError } from '@millrace/client'
+import type { Serde } from '@millrace/client'
 import type { Store } from '@millrace/handlers'
-import { checkRestored, formatStateJson, isPlainJson, parseStateJson, stateJson } from './state-json.ts'
-import type { OnChanged } from './state-json.ts'
+import { formatStateJson, isPlainJson, parseStateJson, requireRestored, stateJson } from './state-json.ts'
 
 const NOT_ASCII = /[\u0080-\uffff]/
 const NEEDS_CONVERSION = /[%:\u0080-\uffff]/
@@ -43,28 +42,21 @@ export function storeSerdeOf<Value, Input>({ serde }: Store<Value, Input>): Serd
   return isPlainJsonSerde(serde) ? (stateJson as Serde<Value, Input>) : serde
 }
 
-/** @param what names the value in errors and warnings @returns null if the serde stores null @throws SerdeError */
+/** @param what names the value in errors @returns null if the serde stores null @throws SerdeError */
 export function encodeValue<Input>(
   serde: Serde<unknown, Input>,
   value: Input,
   what: string,
-  warnings: Warnings,
 ): string | null {
   try {
-    if (serde === stateJson) return toStored(formatStateJson(value, warnOfChange(warnings, what)))
-    warningsOf(serde)?.reportTo(warnings)
+    if (serde === stateJson) return toStored(formatStateJson(value))
     const encoded = serde.encode(value)
     if (typeof encoded === 'string' && !isPlainJson(value, 0) && isJsonOf(value, encoded))
-      checkRestored(value, decodeIfValid(serde, encoded), warnOfChange(warnings, what))
+      requireRestored(value, decodeIfValid(serde, encoded))
     return encoded === null ? null : toStored(encoded)
   } catch (error) {
     throw new SerdeError('encode', what, error)
   }
-}
-
-/** Warns once for each type, and not for each field, because field names may be data. */
-export function warnOfChange(warnings: Warnings, what: string): OnChanged {
-  return (kind, problem) => warnings.warn(`state:changed:${what}:${kind}`, `check the ${what}: ${problem}`)
 }
 
 /** Encodes a key as a producer would. @throws SerdeError */
@@ -119,16 +111,16 @@ function decodeIfValid(serde: Serde<unknown, never>, text: string): unknown {
   try {
     return serde.decode(Buffer.from(text))
   } catch {
-    // The caller warns that the value is not restored. A store that only other programs read never needs to decode it.
+    // The caller's error names the field that is not restored.
     return undefined
   }
 }
 
 function isJsonOf(value: unknown, text: string): boolean {
   try {
-    return JSON.stringify(value) === text
+    return stringifyExactJson(value) === text
   } catch {
-    // The value has a bigint or a cycle, so the serde has an encoding of its own.
+    // The value has a cycle, so the serde has an encoding of its own.
     return false
   }
 }

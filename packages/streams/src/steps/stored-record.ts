@@ -12,7 +12,7 @@ import { andThen } from './maybe-async.ts'
 import type { MaybeAsync } from './maybe-async.ts'
 import { formatStateJson, parseStateJson } from './state-json.ts'
 import type { Step, StepContext } from './step.ts'
-import { toStored, toText, warnOfChange } from './stored-form.ts'
+import { toStored, toText } from './stored-form.ts'
 
 /** `watermark` is relative to `time`, and null if unknown. `isChanged` is 1 if a step has replaced the value. */
 export type RecordFields = [
@@ -56,21 +56,20 @@ export function fieldsOf({ message, ownId, time, watermarkMs, isUnchanged, serie
 }
 
 /** @throws SerdeError */
-export function valueBytesOf({ task }: StepContext, record: Envelope, step: string): Buffer | string | null {
+export function valueBytesOf(record: Envelope, step: string): Buffer | string | null {
   if (record.isUnchanged) return Message.valueBytes(record.message)
   if (typeof record.value === 'string') return JSON.stringify(record.value)
-  const what = `value that reaches the step ${step}`
   try {
-    return formatStateJson(record.value, warnOfChange(task.cluster.warnings, what))
+    return formatStateJson(record.value)
   } catch (error) {
-    throw new SerdeError('encode', what, error)
+    throw new SerdeError('encode', `value that reaches the step ${step}`, error)
   }
 }
 
 /** One line of JSON, followed by the value's bytes unless they are null. */
-export function serializeRecord(context: StepContext, record: Envelope, step: string): string {
+export function serializeRecord(record: Envelope, step: string): string {
   const head = toStored(JSON.stringify([fieldsOf(record), toStoredHeaders(record.message.headers)]))
-  const value = valueBytesOf(context, record, step)
+  const value = valueBytesOf(record, step)
   return value === null ? head : `${head}\n${toStored(value)}`
 }
 

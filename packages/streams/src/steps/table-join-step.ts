@@ -97,7 +97,7 @@ export class TableJoinStep extends Step {
     const isLate = this.#buffer.hasReleased(context, row.time) && typeof rows.at(row.time) === 'string'
     // Reading the value makes an invalid row fail here, instead of every record that would use it.
     const isDeleted = row.message.raw.value === null || row.value === null
-    rows.put(row.time, isDeleted ? null : serializeRecord(context, row, this.name))
+    rows.put(row.time, isDeleted ? null : serializeRecord(row, this.name))
     return isLate
       ? context.reportLate(row, this.name, 'late')
       : this.#maybeWarnOfMissedRow(context, rows, row)

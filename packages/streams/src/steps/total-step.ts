@@ -1,6 +1,6 @@
 /**
  * The step of `Stream.aggregate` without a window. A key's entry is `TIME,SUM`, where the time is the highest of its records. A
- * total has that time, so later steps that sort keep the order of a key's totals.
+ * total has that time, so later steps that sort keep the order of a key's totals. A null total deletes the entry.
  */
 import { TOTALS_SHAPE } from '../core/stored-shape.ts'
 import { writeSum } from '../core/windows.ts'
@@ -29,8 +29,9 @@ export class TotalStep extends Step {
     const { head: entry, tail } = draft.get(table, key)
     const timeMs = entry === null ? record.time : Math.max(record.time, Number.parseFloat(entry))
     const sum = this.#aggregates.add(context, view, tail ?? (entry && sumOf(entry)), record)
-    writeSum(view, key, `${timeMs},`, sum, Infinity)
-    const total = record.withValue(this.#aggregates.decode(sum), record.ownId, timeMs)
+    if (sum === null) draft.delete(table, key)
+    else writeSum(view, key, `${timeMs},`, sum, Infinity)
+    const total = record.withValue(sum === null ? null : this.#aggregates.decode(sum), record.ownId, timeMs)
     total.series = this.seriesOf(key)
     return this.forward(context, total)
   }

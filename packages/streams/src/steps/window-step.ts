@@ -1,6 +1,5 @@
 /** The step of `Consumer.aggregate` and `Stream.aggregate`. */
 import { ConfigError, requireBetween } from '@millrace/client'
-import type { Warnings } from '@millrace/client'
 import type { WindowResult } from '@millrace/handlers'
 import { alignedWindows, FixedWindows } from '../core/fixed-windows.ts'
 import { SessionWindows } from '../core/session-windows.ts'
@@ -44,6 +43,7 @@ export const AGGREGATE_OPTIONS: Record<keyof AnyAggregation, true> = {
   merge: true,
   serde: true,
   emit: true,
+  inPlace: true,
 }
 export const WINDOW_OPTIONS: Record<keyof GivenWindow, true> = {
   sizeMs: true,
@@ -126,13 +126,12 @@ export class WindowStep extends Step {
     read: WindowQuery['read'],
     timeMs: number,
     taskWatermarkMs: number,
-    warnings: Warnings,
   ): WindowResult<unknown>[] {
     const aggregates = this.#aggregates
     const query: WindowQuery = {
       key,
       read,
-      merge: (earlier, later) => aggregates.merge(earlier, later, warnings),
+      merge: (earlier, later) => aggregates.merge(earlier, later),
     }
     return this.#windows
       .find(query, timeMs, taskWatermarkMs - this.lagMs)
@@ -226,11 +225,11 @@ class AggregateAttempt implements WindowAttempt {
   }
 
   add(sum: Sum | null): Sum {
-    return this.#aggregates.add(this.#context, this, sum, this.#item!)
+    return this.#aggregates.add(this.#context, this, sum, this.#item!) ?? this.#aggregates.encode(null)
   }
 
   merge(earlier: Sum, later: Sum): string {
-    return this.#aggregates.merge(earlier, later, this.#context.task.cluster.warnings)
+    return this.#aggregates.merge(earlier, later)
   }
 
   emit(window: StoredWindow, replaced?: readonly StoredWindow[]): void {

@@ -98,7 +98,7 @@ export async function queryWindows(
   return await queryTask(host, found, key, options, (task, stateKey) => {
     const read = (entryKey: string): string | null =>
       task.isClosed ? null : (task.findEntry(found.index, entryKey)?.stored ?? null)
-    return found.step.find(stateKey, read, timeMs, task.eventTimeMs, host.cluster.warnings)
+    return found.step.find(stateKey, read, timeMs, task.eventTimeMs)
   })
 }
 

@@ -325,12 +325,8 @@ export class StateTopics {
       const wanted = this.#configsOf(name)
       const wrong = configs.find((entry) => entry.value !== wanted[entry.name])
       if (wrong === undefined) continue
-      const [problem, remedy] = [
-        `${name} could lose unread records`,
-        `Set its ${wrong.name} to ${wanted[wrong.name]}`,
-      ]
-      if (this.#plan.isPipeline) throw createStateMismatchError(this.#group, problem, remedy)
-      this.#cluster.warnings.warn(`state:retention:${name}`, `${problem}. ${remedy}`)
+      const remedy = `Set its ${wrong.name} to ${wanted[wrong.name]}`
+      throw createStateMismatchError(this.#group, `${name} could lose unread records`, remedy)
     }
   }
 

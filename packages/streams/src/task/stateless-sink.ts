@@ -42,7 +42,7 @@ import { LISTED_TOPICS_MAX, OutputTime, StageOutput } from '../time/stage-output
 import type { TimeSettings } from '../time/time-settings.ts'
 import { TimedJob } from '../time/timed-input.ts'
 import type { TimedInput } from '../time/timed-input.ts'
-import { encodeFailureRecord, getOutputRecords } from './job-results.ts'
+import { encodeFailureRecord } from './job-results.ts'
 
 export class StatelessSink implements OutcomeSink {
   readonly commits: TransformCommits
@@ -242,7 +242,7 @@ class TransformPartition extends CommitUnit {
       stopOffset: () => this.stopOffset,
       metadataAt: (offset) => this.#metadataAt(offset),
       onFinished: (job, failures) => {
-        const records = getOutputRecords(host, job.output!)
+        const { records } = job.output!
         job.output = null
         if (records.length > 0) this.#addOutput(job, failures, records, null)
       },

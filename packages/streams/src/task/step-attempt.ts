@@ -174,9 +174,7 @@ export class StepAttempt implements StepContext, OutputStamper {
 function lateValueOf(record: Envelope): Buffer | string | null {
   if (record.isUnchanged) return record.message.raw.value
   try {
-    return formatStateJson(record.value, (_kind, problem) => {
-      throw new TypeError(problem)
-    })
+    return formatStateJson(record.value)
   } catch {
     // A value that was never meant to be stored, such as a class instance, is kept as text. The id leads to its source.
     return JSON.stringify(inspect(record.value, { depth: null, breakLength: Infinity }))

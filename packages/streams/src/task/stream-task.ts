@@ -20,7 +20,7 @@ import type { Stage } from '../steps/stage.ts'
 import type { StageOutput } from '../time/stage-output.ts'
 import { JobBatch } from './job-batch.ts'
 import type { BatchTask } from './job-batch.ts'
-import { encodeFailureRecord, getOutputRecords } from './job-results.ts'
+import { encodeFailureRecord } from './job-results.ts'
 import { StateRestorer } from './restore.ts'
 import type { RestoreResult } from './restore.ts'
 import type { StateHolder } from './state-cache.ts'
@@ -110,6 +110,10 @@ export class StreamTask implements JobSource, BatchTask, PartitionOwner, StateHo
 
   get isRestoring(): boolean {
     return this.#input === null
+  }
+
+  get closing(): AbortSignal {
+    return this.#closing.signal
   }
 
   get wallMs(): number {
@@ -459,7 +463,7 @@ export class StreamTask implements JobSource, BatchTask, PartitionOwner, StateHo
     if (job.due !== null) this.tables[job.due.tableIndex]!.releaseDue(job.due.slot)
     if (floors !== null) this.floors = job.floors = floors
     job.writes = writes
-    if (collected !== null) job.records = getOutputRecords(this.#host, collected)
+    if (collected !== null) job.records = collected.records
     if (written !== null) job.records = job.records.length === 0 ? written : [...job.records, ...written]
     // An error message about rejected output names the timer.
     if (job.attempt!.timerName === null) job.attempt = null

@@ -1,6 +1,6 @@
-/** Large aggregates stay decoded between records. Results and failures must be the same as for small ones. */
-import { json } from '@millrace/consumer-client'
-import { expect, it } from 'vitest'
+/** State shares no object with the program, and `inPlace` changes no result or failure of a program that keeps its promise. */
+import { json, nullable } from '@millrace/consumer-client'
+import { describe, expect, it } from 'vitest'
 import { sampledTests } from '../../../../test/rig/volume.ts'
 import { range } from '../../../handlers/test/run/run-rig.ts'
 import { failingAt, source, time, withPipeline } from '../pipeline-rig.ts'
@@ -9,34 +9,33 @@ import { events, results } from '../state-rig.ts'
 const TUMBLING = { sizeMs: 1000, graceMs: 0 }
 const PADDING = 'x'.repeat(3000)
 const records = (count, more = () => ({})) => range(count).map((at) => ['a', { at, ...more(at) }])
-/** These come first, because aggregates only stay decoded after 100 records. They change nothing. */
-const TRIALS = records(101, () => ({ at: 0, isTrial: true }))
 
 /** `change` changes the field `data` of a large aggregate in place. */
-const large = (data, change) => ({
+const large = (data, change, inPlace = false) => ({
+  inPlace,
   initial: () => ({ padding: PADDING, data: data() }),
-  add: (sum, { value }) => (value.isTrial || change(sum.data, value, sum), sum),
+  add: (sum, { value }) => (change(sum.data, value, sum), sum),
 })
-const listing = large(Array, (list, { at }) => list.push(at))
+const push = (list, { at }) => list.push(at)
 const dataOf = ({ value }) => (value.value ?? value).data
 
 sampledTests(1, [
   ['a tumbling window', TUMBLING],
   ['a session', { gapMs: 1000, graceMs: 0 }],
-])('encodes the large aggregate of %s for each commit, and not for each record', (_name, window) =>
+])('with inPlace, encodes the aggregate of %s for each commit, and not for each record', (_name, window) =>
   withPipeline(async ({ put, drain, advance, values }) => {
     let count = 0
     const serde = { encode: (sum) => (count++, JSON.stringify(sum)), decode: (bytes) => JSON.parse(bytes) }
     const lists = source()
-      .aggregate('list', { ...listing, window, serde, merge: (one) => one })
+      .aggregate('list', { ...large(Array, push, true), window, serde, merge: (one) => one })
       .map(dataOf)
       .to(results)
-    await put([...TRIALS, ...records(500)])
+    await put(records(500))
     await drain(lists)
     await advance()
     await drain(lists)
     expect(await values(1)).toEqual([range(500)])
-    expect(count).toBeLessThan(TRIALS.length + 10)
+    expect(count).toBeLessThan(10)
   }),
 )
 
@@ -46,7 +45,7 @@ sampledTests(1, [
 ])('adds each record %s, while records keep coming during commits', (_name, callsMax, connect) =>
   withPipeline(async ({ sim, put, start, values }) => {
     let callCount = 0
-    const counting = large(Array, (list) => list.push(callCount++))
+    const counting = large(Array, (list) => list.push(callCount++), true)
     const steps = connect(
       source(),
       (input) => input.map(async ({ value }) => (await sim.sleep(2), value)),
@@ -59,13 +58,16 @@ sampledTests(1, [
   }),
 )
 
+describe.each([false, true])('with inPlace: %s', (inPlace) => {
+const listing = large(Array, push, inPlace)
+
 it('undoes an add that changes the aggregate and then throws', () =>
   withPipeline(async ({ put, consumer, advance, values, failures }) => {
     const failing = large(Array, (list, { at }) => {
       list.push(at)
       if (at % 10 === 5) throw new Error('no tariff')
-    })
-    await put([...TRIALS, ...records(30)])
+    }, inPlace)
+    await put(records(30))
     await advance()
     const options = { window: TUMBLING, time, to: results, onFailure: 'dead-letter', retry: { attempts: 2 } }
     consumer().aggregate(events, { ...failing, ...options })
@@ -75,7 +77,7 @@ it('undoes an add that changes the aggregate and then throws', () =>
 
 it('undoes an add if a later step fails, and gives that step a copy', () =>
   withPipeline(async ({ put, start, values }) => {
-    await put([...TRIALS, ...records(8)])
+    await put(records(8))
     const totals = source()
       .aggregate('list', listing)
       .filter(({ value }) => value.data.length > 0)
@@ -87,12 +89,12 @@ it('undoes an add if a later step fails, and gives that step a copy', () =>
   }))
 
 it("lets add keep and change a record's value, in several windows and despite a failure", () =>
-  withPipeline(async ({ put, start, advance, values, warnings }) => {
+  withPipeline(async ({ put, start, advance, values }) => {
     const summing = large(Object, (byItem, value) => {
       if (value.at === 195) throw new Error('no tariff')
       if (value.item in byItem) byItem[value.item].count += value.count
       else byItem[value.item] = value
-    })
+    }, inPlace)
     await put(records(200, (at) => ({ item: Math.floor(at / 10), count: 1 })))
     await advance()
     const sums = source().aggregate('sum', { ...summing, window: { ...TUMBLING, advanceMs: 500 } })
@@ -101,38 +103,17 @@ it("lets add keep and change a record's value, in several windows and despite a 
     })
     const counts = range(20).map((item) => (item < 19 ? 10 : 9))
     expect(await values(2)).toEqual([counts, counts])
-    expect(warnings.join()).not.toContain('structuredClone')
   }))
-
-sampledTests(1, [
-  ['always', 0],
-  ['rarely', 10],
-])('gives add an instance back as plain data, if the aggregate has one %s', (_name, from) =>
-  withPipeline(async ({ put, start, advance, values }) => {
-    const noting = large(Array, (types, { at }, sum) => {
-      types.push(typeof sum.link)
-      sum.link = at >= from ? new URL('http://shop.test/') : ''
-    })
-    await put([...(from > 0 ? TRIALS : []), ...records(20)])
-    await advance()
-    start(
-      source()
-        .aggregate('types', { ...noting, window: TUMBLING })
-        .map(dataOf)
-        .to(results),
-    )
-    expect(await values(1)).toEqual([['undefined', ...range(19).map(() => 'string')]])
-  }),
-)
 
 sampledTests(1, [
   ["can't be stored", NaN, 'NaN', 5000],
   ["can't be stored, in a window that closes before the next commit", NaN, 'NaN', 0],
+  ['has an instance of a class', new URL('http://shop.test/'), 'type URL', 5000],
   ['is too large', 'x'.repeat(1_100_000), 'max.message.bytes', 5000],
 ])('fails only the record after which the aggregate %s', (_name, bad, text, waitMs) =>
   withPipeline(async ({ sim, put, start, advance, values, failures }) => {
-    const spoiling = large(Array, (list, { at }) => list.push(at === 10 ? bad : at))
-    await put([...TRIALS, ...records(20)])
+    const spoiling = large(Array, (list, { at }) => list.push(at === 10 ? bad : at), inPlace)
+    await put(records(20))
     const lists = source().aggregate('list', { ...spoiling, window: TUMBLING })
     start(lists.map(dataOf).to(results), { onFailure: 'dead-letter' })
     await sim.sleep(waitMs)
@@ -156,46 +137,80 @@ it('commits the aggregate as of the last record whose output is accepted', () =>
         .map(dataOf)
         .to(results),
     ]
-    await put([...TRIALS, ...records(20)])
+    await put(records(20))
     await expect(start(lists(10), { compression: 'none' }).done).rejects.toThrow(
-      `offset ${TRIALS.length + 10}`,
+      'offset 10',
     )
     await advance()
     await drain(lists(-1))
     expect(await values(1)).toEqual([range(20)])
   }))
 
-const tallying = (first) =>
-  large(Object, (byItem, { item }) => {
-    if (item === undefined) return
-    if (item in byItem) byItem[item].count++
-    else byItem[item] = first
-  })
-
-it('never changes a constant that add puts into the aggregate', () =>
-  withPipeline(async ({ put, start, advance, values, warnings }) => {
-    const first = { count: 1 }
-    await put(records(600, (at) => ({ item: Math.floor(at / 3) })))
-    await advance()
-    const tallies = source().aggregate('tally', { ...tallying(first), window: TUMBLING })
-    start(tallies.map((each) => Object.values(dataOf(each))).to(results))
-    expect(await values(1)).toEqual([range(200).map(() => ({ count: 3 }))])
-    expect(first).toEqual({ count: 1 })
-    expect(warnings).toEqual([expect.stringMatching(/tally.*structuredClone/)])
+it('deletes a null total, so that the next record starts from initial', () =>
+  withPipeline(async ({ sim, put, start }) => {
+    const add = (list, { value }) => (value === 3 ? null : (list.push(value), list))
+    const run = start(source().aggregate('list', { initial: () => [0], add, inPlace }).to(results))
+    await put([['a', 1], ['a', 2], ['a', 3], ['b', 3], ['b', 4]])
+    const found = await sim.waitForRecords('results', 5)
+    expect(found.map(({ value }) => value)).toEqual(['[0,1]', '[0,1,2]', null, null, '[0,4]'])
+    await sim.sleep(1000)
+    expect(await run.query('list', 'a')).toEqual({ isLocal: true, value: undefined })
+    expect(run.status().keyedState.stores).toMatchObject([{ keys: 1 }])
   }))
 
-it('warns of a constant that add first uses while the aggregate stays decoded', () =>
-  withPipeline(async ({ sim, put, start, advance, values, warnings }) => {
-    const tallies = source().aggregate('tally', { ...tallying({ count: 1 }), window: TUMBLING })
-    start(tallies.map(dataOf).to(results))
-    await put(TRIALS)
-    for (const item of ['tea', 'jam']) {
-      await put(records(3, (at) => (at === 0 ? { item } : {})))
-      await sim.sleep(5000)
+class Tally {
+  count = 0
+
+  raise() {
+    this.count++
+  }
+}
+
+const tallySerde = { encode: ({ count }) => String(count), decode: (bytes) => Object.assign(new Tally(), { count: Number(bytes) }) }
+
+it.each([
+  ['plain data', { count: 0 }, undefined],
+  ['data that JSON lacks', { count: 0, least: Infinity }, nullable(json())],
+  ['an instance of a class', new Tally(), tallySerde],
+])('gives each key its own copy of a constant from initial: %s', (_name, constant, serde) =>
+  withPipeline(async ({ put, start, values }) => {
+    const add = (sum) => Object.assign(sum, { count: sum.count + 1, least: 0 })
+    await put(['a', 'b', 'a', 'a', 'c'].map((key) => [key, 1]))
+    const totals = source().aggregate('count', { initial: () => constant, add, serde, inPlace })
+    start(totals.map(({ value }) => value.count).to(results))
+    expect([await values(5), constant.count]).toEqual([[1, 1, 2, 3, 1], 0])
+  }),
+)
+})
+
+it.each([
+  ['small', ''],
+  ['large', PADDING],
+  ['almost too large', 'x'.repeat(200_000)],
+])('never changes a constant that add puts into a %s aggregate, however late', (_name, padding) =>
+  withPipeline(async ({ put, start, advance, values, warnings }) => {
+    const first = { count: 1 }
+    const add = (sum, { value: { item } }) => {
+      if (item in sum.data) sum.data[item].count++
+      else if (item !== undefined) sum.data[item] = first
+      return sum
     }
+    await put([...records(110), ...records(6, (at) => ({ item: at % 2 }))])
     await advance()
-    expect(await values(1)).toEqual([{ tea: { count: 1 }, jam: { count: 1 } }])
-    expect(warnings).toContainEqual(expect.stringMatching(/tally.*may be wrong/))
+    const tallies = source().aggregate('tally', { initial: () => ({ padding, data: {} }), add, window: TUMBLING })
+    start(tallies.map(dataOf).to(results))
+    expect(await values(1)).toEqual([{ 0: { count: 3 }, 1: { count: 3 } }])
+    expect([first, warnings]).toEqual([{ count: 1 }, []])
+  }),
+)
+
+it('keeps an aggregate as add has returned it, whatever the program does with it later', () =>
+  withPipeline(async ({ put, start, values }) => {
+    let kept = []
+    const add = (list, { value }) => (kept.push('late'), (kept = list).push(value), list)
+    await put([1, 2, 3].map((value) => ['a', value]))
+    start(source().aggregate('list', { initial: () => [], add }).to(results))
+    expect(await values(3)).toEqual([[1], [1, 2], [1, 2, 3]])
   }))
 
 const PAID = { name: 'paid' }

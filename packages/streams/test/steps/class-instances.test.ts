@@ -1,4 +1,4 @@
-/** Programs that keep instances of their own classes in state. */
+/** An instance of a class would come back from state without its methods, so only a serde of its own can store it. */
 import { json, nullable, store } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
 import { at, source, withPipeline } from '../pipeline-rig.ts'
@@ -30,51 +30,35 @@ class Decimal {
   }
 }
 
+const decimal = { encode: (value) => value.toJSON(), decode: (bytes) => new Decimal(String(bytes)) }
+
 it.each([
   ['json()', json()],
   ['nullable(json())', nullable(json())],
-])('a store with %s keeps their fields or their toJSON, and warns once for each type', (_, serde) =>
-  withState(async ({ sim, consumer, put, written, warnings }) => {
-    const [accounts, totals] = [store('accounts', serde), store('totals', serde)]
+])('a store with %s rejects them, and one with their own serde keeps them', (_, serde) =>
+  withState(async ({ consumer, put, written, warnings }) => {
+    const [plain, totals] = [store('plain', serde), store('totals', decimal)]
     await put(at(5, 7))
     consumer().transform(
       events,
       ({ key, value }, output, { state }) => {
-        state.set(accounts, new Account(state.get(accounts)?.cents).plus(value))
-        state.set(totals, new Decimal(state.get(totals) ?? 0).plus(value))
-        output.send(results, { key, value: [state.get(accounts), state.get(totals)] })
+        expect(() => state.set(plain, new Account(value))).toThrow(/store plain.* Account, .*Store plain data/)
+        expect(() => state.set(plain, [new Decimal(value)])).toThrow('type Decimal')
+        state.set(totals, (state.get(totals) ?? new Decimal(0)).plus(value))
+        output.send(results, { key, value: state.get(totals) })
       },
-      { stores: [accounts, totals] },
+      { stores: [plain, totals] },
     )
-    expect((await written(2)).at(-1)).toEqual(['a', [{ cents: 12 }, '12']])
-    expect(String((await sim.records('store.billing.totals')).at(-1).value)).toBe('"12"')
-    expect(warnings).toEqual([
-      expect.stringMatching(/store accounts: .* Account, .* Convert it to plain data/),
-      expect.stringMatching(/store totals: .* Decimal, /),
-    ])
+    expect([(await written(2)).at(-1), warnings]).toEqual([['a', '12'], []])
   }),
 )
 
 it.each([
-  ['Account', () => new Account(), (sum, { value }) => new Account(sum.cents).plus(value), { cents: 12 }],
-  ['Decimal', () => '0', (sum, { value }) => new Decimal(sum).plus(value), '12'],
-])('an aggregate may return the class %s', (name, initial, add, value) =>
-  withState(async ({ consumer, put, written, warnings }) => {
-    await put(at(5, 7).map((row) => [...row, 1000]))
-    consumer().aggregate(events, { window: { sizeMs: 5000 }, initial, add, to: results })
-    expect(await written(1)).toEqual([['a', { start: 0, end: 5000, value }]])
-    expect(warnings).toEqual([expect.stringMatching(`sum of a window: .* ${name}, `)])
+  ['an aggregate', source().aggregate('sum', { initial: () => 0, add: () => new Account() })],
+  ['a repartition topic', source().map(() => new Account()).keyBy('owner', () => 'ada')],
+])('%s rejects them', (_, steps) =>
+  withPipeline(async ({ start, put }) => {
+    await put(at(5))
+    await expect(start(steps.to(results)).done).rejects.toThrow('type Account, which would not come back')
   }),
 )
-
-it('a pipeline sends them through a repartition topic as plain data', () =>
-  withPipeline(async ({ start, put, written, warnings }) => {
-    await put(at(5, 7))
-    const accounts = source().map(({ value }) => new Account(value))
-    start(accounts.keyBy('owner', () => 'ada').to(results))
-    expect(await written(2)).toEqual([
-      ['ada', { cents: 5 }],
-      ['ada', { cents: 7 }],
-    ])
-    expect(warnings).toEqual([expect.stringMatching(/step owner: .* Account, /)])
-  }))

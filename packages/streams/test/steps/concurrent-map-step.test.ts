@@ -97,6 +97,20 @@ it('retries only the call that has failed, and reports a record that keeps faili
     expect(await late(1)).toMatchObject([{ value: '5', step: 'm', reason: 'failed', error: 'down' }])
   }))
 
+it('aborts the signal of a call that has timed out, and those of the calls that run when the run ends', () =>
+  withPipeline(async ({ sim, put, start }) => {
+    const calls = []
+    const call = ({ value }, { signal }) => new Promise(() => calls.push([value, signal]))
+    const describe = () => calls.map(([value, signal]) => `${value} ${signal.aborted}`)
+    await put(at(0, 1))
+    const options = { timeoutMs: 500, drainMs: 100, retry: { attempts: 5, backoffMs: 1 } }
+    const run = start(source().map('m', call, { concurrency: 2 }).to(results), options)
+    await sim.waitFor(() => calls.length === 3)
+    expect(describe()).toEqual(['0 true', '1 false', '0 false'])
+    await run.close()
+    expect(describe()).toEqual(['0 true', '1 true', '0 true'])
+  }))
+
 it('times a hanging call out', () =>
   withPipeline(async ({ put, start, values }) => {
     let hasHung = false

@@ -63,3 +63,13 @@ it("a message waits for its key's due timer, and neither is mistaken for the oth
     expect(calls).toEqual([0, -1, 1])
     expect(await failures()).toMatchObject([{ origin: { offset: 1 } }])
   }))
+
+it('emits a value as it is at the call', () =>
+  withPipeline(async ({ put, start, values }) => {
+    const onRecord = (_record, { emit }) => {
+      for (const line = { number: 1 }; line.number < 3; line.number++) emit(line)
+    }
+    await put(at(1))
+    start(source().process('p', { onRecord, order: 'arrival' }).to(results))
+    expect(await values(2)).toEqual([{ number: 1 }, { number: 2 }])
+  }))

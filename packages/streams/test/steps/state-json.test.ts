@@ -1,15 +1,9 @@
 import assert from 'node:assert/strict'
 import { runInNewContext } from 'node:vm'
 import { isPlainJsonSerde, json } from '@millrace/client'
-import { expect, it, vi } from 'vitest'
-import {
-  checkRestored,
-  formatStateJson,
-  parseStateJson,
-  requireJsonKeeps,
-  requireSameData,
-  stateJson,
-} from '../../src/steps/state-json.ts'
+import { expect, it } from 'vitest'
+import { DataCopy } from '../../src/steps/data-copy.ts'
+import { formatStateJson, parseStateJson, requireRestored, stateJson } from '../../src/steps/state-json.ts'
 import { forEachSeed } from '../core/core-rig.ts'
 
 const LEAVES = [
@@ -69,6 +63,19 @@ it('returns what was stored, however the types are nested and the fields are nam
   })
 })
 
+it('a storable copy is what decoding gives, and knows a bound for its size', () => {
+  let count = 0
+  forEachSeed(300, (rng) => {
+    const value = randomValue(rng, rng.below(4))
+    const copy = new DataCopy(value)
+    if (!copy.isStorable) return
+    count++
+    assert.deepEqual(copy.value, reread(value))
+    assert.ok(Buffer.byteLength(formatStateJson(value)) <= copy.storedBytesMax)
+  })
+  expect(count).toBeGreaterThan(0)
+})
+
 it.each([
   ['null', null],
   ['120', 120],
@@ -85,7 +92,7 @@ it.each([
     new Map([[1, Buffer.of(255)]]),
   ],
 ])('keeps the stored form %s', (text, value) => {
-  expect(formatStateJson(value, assert.fail)).toBe(text)
+  expect(formatStateJson(value)).toBe(text)
   expect(parseStateJson(text)).toEqual(value)
 })
 
@@ -95,86 +102,45 @@ it('stores the values of another realm', () => {
   })
 })
 
+class Secret {
+  #cents = 5
+  currency = 'EUR'
+
+  static centsOf = (secret) => secret.#cents
+}
+
 it.each([
   ['JSON has no undefined', undefined],
   ['it holds NaN', NaN],
   ['its field a.1 holds Infinity', { a: [0, Infinity] }],
-  ['its field cents holds NaN', new Account({ cents: NaN })],
-  ['JSON has no undefined', () => 1],
-  ['JSON has no undefined', { toJSON: () => undefined }],
-])('rejects a value of which JSON keeps nothing: %s', (message, value) => {
+  ['its field at holds an invalid Date', { at: new Date(NaN) }],
+  ['type Function', () => 1],
+  ['its field toJSON holds a value of type Function', { toJSON: () => 1 }],
+  ['type Symbol', [Symbol('a'), undefined]],
+  ['type RegExp', /a/],
+  ['type Number', [Object(1)]],
+  ['type Float64Array', new Float64Array(1)],
+  ['type Price', new Price()],
+  ['type Tags', new Tags()],
+  ['type List', new (class List extends Array {})()],
+  ['type Error', new Error('declined')],
+  ['its field 0.0 holds a value of type Secret', [new Set([new Secret()])]],
+  ['its field 1 holds a value of type Account', [new Date(5), new Account({ cents: 1 })]],
+  ['type Object', Object.assign(Object.create({ inherited: 1 }), { own: 2 })],
+])('rejects a value that would not come back: %s', (message, value) => {
   expect(() => stateJson.encode(value)).toThrow(message)
 })
 
-it.each([
-  ['its field at holds an invalid Date', { at: new Date(NaN) }],
-  ['type Function', { call: () => 1 }],
-  ['type Object', { cached: NaN, toJSON: () => ({ ratio: NaN }) }],
-  ['type Function', { kind: Object.assign(() => 1, { toJSON: () => 'one' }) }],
-  ['type Symbol', [Symbol('a'), undefined]],
-  ['type RegExp', /a/],
-  ['type Number', [Object(1), Object('a')]],
-  ['type Float64Array', new Float64Array(1)],
-  ['type Money', new Money()],
-  ['type Price', new Price()],
-  ['type Tags', Object.assign(new Tags(), { limit: 3 })],
-  ['type URL', { at: new Date(5), link: new URL('https://example.com'), bytes: Buffer.of(1) }],
-  ['its field 1 holds a value of type Account', [new Date(5), new Account({ a: undefined, b: new Price() })]],
-  ['type Object', Object.assign(Object.create({ inherited: 1 }), { own: 2 })],
-  ['its field named', { named: { toJSON: (key) => key }, list: [{ toJSON: (key) => key }] }],
-])('stores any other value as JSON.stringify does, and reports it once: %s', (message, value) => {
-  const onChanged = vi.fn()
-  expect(formatStateJson(value, onChanged)).toBe(JSON.stringify(value))
-  expect(onChanged.mock.calls).toEqual([[expect.any(String), expect.stringContaining(message)]])
-})
-
-class Secret {
-  #cents = 5
-
-  get cents() {
-    return this.#cents
-  }
-}
-
-it.each([
-  ['Secret', new Secret()],
-  ['Tags', Object.assign(new Tags(['a']), { limit: 3 })],
-  ['Error', Object.assign(new Error('declined'), { code: 7 })],
-  ['RegExp', /a/],
-])('says that a %s loses its content, also behind a harmless part', (kind, lost) => {
-  const onChanged = vi.fn()
-  const value = { price: new Money(), account: new Account({ lost }) }
-  expect(formatStateJson(value, onChanged)).toBe(JSON.stringify(value))
-  expect(onChanged.mock.calls).toEqual([
-    ['Money', expect.not.stringContaining('loses its content')],
-    [`${kind}:lost`, expect.stringMatching(`account.lost holds .* ${kind}, which loses its content`)],
-  ])
-})
-
-it('names the part of an initial value that would change, even if it has functions', () => {
-  const sum = Object.assign(new Money(), { constructor: Money })
-  expect(() => requireSameData({ sum })).toThrow(
-    /^its field sum holds .* Money, which would come back changed/,
-  )
-  expect(() => requireSameData(new Account({ cents: 0 }))).not.toThrow()
-})
-
-it('keeps the content of collections and bigints in a class instance', () => {
-  const fields = { ids: new Set([7n]), prices: new Map([['a', new Price()]]), '$millrace.types': 1 }
-  expect(reread(new Account(fields))).toStrictEqual({ ...fields, prices: new Map([['a', '1 EUR']]) })
-  expect(reread(new Account({ '$millrace.value': 1 }))).toStrictEqual({ '$millrace.value': 1 })
-})
-
-it('follows toJSON out of a cycle, and rejects the cycle of a class without it', () => {
-  const [money, account] = [new Money(), new Account()]
-  expect(reread(Object.assign(money, { self: money }))).toBe('1 EUR')
-  expect(() => reread(Object.assign(account, { self: account }))).toThrow('contains itself')
+it('reads what earlier releases have stored for an instance of a class', () => {
+  const text = '{"at":"1970-01-01T00:00:00.005Z","ids":["7"],"$millrace.types":[["bigint",["ids",0]],["Set",["ids"]]]}'
+  expect(parseStateJson(text)).toEqual({ at: '1970-01-01T00:00:00.005Z', ids: new Set([7n]) })
 })
 
 it.each([[[]], [{}]])('rejects a %j that contains itself', (empty) => {
   const value = structuredClone(empty)
   value[0] = value
   expect(() => stateJson.encode(value)).toThrow('contains itself')
+  expect(new DataCopy(value).isComplete).toBe(false)
 })
 
 it.each(['["missing"]', '["__proto__","x"]'])('rejects the stored path %s, which is no own field', (path) => {
@@ -186,19 +152,11 @@ it('recognizes json() only with both of its functions', () => {
   expect(serdes.map(isPlainJsonSerde)).toEqual([true, false, false])
 })
 
-it('lets a schema change plain data, and reports the rest unless it is restored', () => {
+it('lets a schema change plain data, and rejects the rest unless it is restored', () => {
   const value = { count: 1, absent: undefined, at: [new Date(5)] }
-  checkRestored(value, { count: 2, absent: 'default', at: [new Date(5)] }, assert.fail)
-  for (const decoded of [null, {}, { at: [new Date(5).toISOString()] }]) {
-    const onChanged = vi.fn()
-    checkRestored(value, decoded, onChanged)
-    expect(onChanged.mock.calls).toEqual([['Date', expect.stringContaining('its field at.0 holds')]])
-  }
-  expect(() => checkRestored({ mean: NaN }, { mean: null }, assert.fail)).toThrow('its field mean holds NaN')
-})
-
-it('rejects for a JSON topic only what JSON would lose entirely', () => {
-  expect(() => requireJsonKeeps({ a: [1, 'text', null, new Date(5)] })).not.toThrow()
-  for (const lost of [new Set(), new Map(), NaN])
-    expect(() => requireJsonKeeps({ a: [lost] })).toThrow('its field a.0 holds')
+  requireRestored(value, { count: 2, absent: 'default', at: [new Date(5)] })
+  for (const decoded of [null, {}, { at: [new Date(5).toISOString()] }])
+    expect(() => requireRestored(value, decoded)).toThrow('its field at.0 holds a value of type Date')
+  expect(() => requireRestored({ mean: NaN }, { mean: null })).toThrow('its field mean holds NaN')
+  expect(() => requireRestored([undefined], [null])).toThrow('its field 0 holds')
 })

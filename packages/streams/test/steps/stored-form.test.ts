@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { json, SerdeError, string } from '@millrace/client'
 import { expect, it, vi } from 'vitest'
-import { Warnings } from '../../../client/src/observe/warnings.ts'
 import { stateJson } from '../../src/steps/state-json.ts'
 import {
   decodeValue,
@@ -63,31 +62,21 @@ it.each([
   expect([decodeValue(RAW, stored, 'sum'), deserializeField(field, RAW, 'key')]).toEqual([bytes, bytes])
 })
 
-it('stores a Date under a schema, and warns once unless the schema restores it', () => {
-  const warn = vi.fn()
-  const warnings = new Warnings({ warn })
-  const encode = (convert, what) => encodeValue(json(schema(convert)), new Date(0), what, warnings)
+it('stores a Date under a schema only if the schema restores it', () => {
+  const encode = (convert) => encodeValue(json(schema(convert)), new Date(0), 'sum')
   const onlyDates = (value) => (value instanceof Date ? value : assert.fail('no Date'))
-  expect([
-    encode((value) => new Date(value), 'restored sum'),
-    encode((value) => value, 'changed sum'),
-    encode((value) => value, 'changed sum'),
-    encode(onlyDates, 'unreadable sum'),
-  ]).toEqual(Array(4).fill('"1970-01-01T00:00:00.000Z"'))
-  expect(warn.mock.calls.map(([, text]) => text)).toEqual([
-    expect.stringMatching(/changed sum: .* Date, which comes back changed/),
-    expect.stringContaining('unreadable sum'),
-  ])
+  expect(encode((value) => new Date(value))).toBe('"1970-01-01T00:00:00.000Z"')
+  expect(() => encode((value) => value)).toThrow('Date, which would not come back')
+  expect(() => encode(onlyDates)).toThrow(SerdeError)
+  const mixed = { id: 1n, at: new Date(0) }
+  expect(() => encodeValue(json({ bigNumbers: 'bigint' }), mixed, 'sum')).toThrow('would not come back')
 })
 
-it.each([7, 7n, new Set([7])])(
-  "does not decode to check plain data, or a serde's own encoding (%o)",
-  (value) => {
-    const decode = vi.fn()
-    expect(encodeValue({ encode: () => '7', decode }, value, 'sum')).toBe('7')
-    expect(decode).not.toHaveBeenCalled()
-  },
-)
+it.each([7, new Set([7])])("does not decode to check plain data, or a serde's own encoding (%o)", (value) => {
+  const decode = vi.fn()
+  expect(encodeValue({ encode: () => '7', decode }, value, 'sum')).toBe('7')
+  expect(decode).not.toHaveBeenCalled()
+})
 
 it('reads a cloned field without its serde', () => {
   const value = new Map([['é', new Date(5)]])

@@ -104,11 +104,10 @@ it("fails a record that is too large for the pipeline's changelog topic", () =>
     )
   }))
 
-it('warns of a handler that returns a record instead of sending it', () =>
-  withPipeline(async ({ put, consumer, finished, warnings }) => {
+it('fails a handler that returns a record instead of sending it', () =>
+  withPipeline(async ({ put, consumer }) => {
     await put(at(1))
-    await finished(
-      consumer().transform(events, ({ key, value }) => ({ key, value }), { stores: [sums], time }),
-    )
-    expect(warnings).toEqual([expect.stringContaining('has returned a record')])
+    const options = { stores: [sums], time, retry: { attempts: 1 } }
+    const run = consumer().transform(events, ({ key, value }) => ({ key, value }), options)
+    await expect(run.done).rejects.toThrow('has returned a record')
   }))
