@@ -49,7 +49,13 @@ consumer.transform(orders, stateless)
 
 const window = { sizeMs: 1000 }
 consumer.aggregate(orders, { window, initial: () => 0, add: (sum, { value }) => sum + value.cents, to: sums })
-consumer.aggregate(orders, { window, initial: () => new Date(), add: (at) => at, serde: json<Date>(), to: 'x' })
+consumer.aggregate(orders, {
+  window,
+  initial: () => new Date(),
+  add: (at) => at,
+  serde: json<Date>(),
+  to: 'x',
+})
 // @ts-expect-error the topic does not take windows
 consumer.aggregate(orders, { window, initial: () => 0, add: (sum) => sum, to: texts })
 

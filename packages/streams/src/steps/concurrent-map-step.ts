@@ -73,7 +73,9 @@ export class ConcurrentMapStep extends SortStep {
     calls.isAhead = calls.dueMs > dueMs
     const entryKey = this.store(context, record, context.task.nextSequence(), calls.dueMs)
     // The call may read the value after an earlier step has used the same object for its next record.
-    list.push(createCall(context, entryKey, record.isUnchanged ? record : record.withValue(copyData(record.value))))
+    list.push(
+      createCall(context, entryKey, record.isUnchanged ? record : record.withValue(copyData(record.value))),
+    )
     this.#startWaiting(context.task, list)
     return undefined
   }
@@ -159,7 +161,14 @@ export class ConcurrentMapStep extends SortStep {
 }
 
 function createCall({ task }: StepContext, entryKey: string, record: Envelope): Call {
-  return { entryKey, sinceMs: task.wallMs, record, result: null, isSettled: false, controller: new AbortController() }
+  return {
+    entryKey,
+    sinceMs: task.wallMs,
+    record,
+    result: null,
+    isSettled: false,
+    controller: new AbortController(),
+  }
 }
 
 /** @param calls is read when the signal aborts */

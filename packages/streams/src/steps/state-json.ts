@@ -181,6 +181,8 @@ function createValueError(path: Path, value: unknown, problem: string): TypeErro
       `${where} holds ${value}, which JSON would turn into null. Is a field of the message missing?`,
     )
   const isInvalid = isDate(value) && Number.isNaN(value.getTime())
-  const what = isInvalid ? 'an invalid Date' : `a value of type ${value === undefined ? value : kindOf(value)}`
+  const what = isInvalid
+    ? 'an invalid Date'
+    : `a value of type ${value === undefined ? value : kindOf(value)}`
   return new TypeError(`${where} holds ${what}, which ${problem}`)
 }

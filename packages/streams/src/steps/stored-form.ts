@@ -43,11 +43,7 @@ export function storeSerdeOf<Value, Input>({ serde }: Store<Value, Input>): Serd
 }
 
 /** @param what names the value in errors @returns null if the serde stores null @throws SerdeError */
-export function encodeValue<Input>(
-  serde: Serde<unknown, Input>,
-  value: Input,
-  what: string,
-): string | null {
+export function encodeValue<Input>(serde: Serde<unknown, Input>, value: Input, what: string): string | null {
   try {
     if (serde === stateJson) return toStored(formatStateJson(value))
     const encoded = serde.encode(value)

@@ -1,10 +1,5 @@
 /** Turns what a job has produced into records for a transaction. */
-import type {
-  FailureRecord,
-  MessageJob,
-  OutcomeSinkHost,
-  PlannedCopy,
-} from '@millrace/handlers'
+import type { FailureRecord, MessageJob, OutcomeSinkHost, PlannedCopy } from '@millrace/handlers'
 import { Producer } from '@millrace/producer-client'
 
 export async function encodeFailureRecord(

@@ -42,7 +42,9 @@ it.each([
     consumer().transform(
       events,
       ({ key, value }, output, { state }) => {
-        expect(() => state.set(plain, new Account(value))).toThrow(/store plain.* Account, .*Store plain data/)
+        expect(() => state.set(plain, new Account(value))).toThrow(
+          /store plain.* Account, .*Store plain data/,
+        )
         expect(() => state.set(plain, [new Decimal(value)])).toThrow('type Decimal')
         state.set(totals, (state.get(totals) ?? new Decimal(0)).plus(value))
         output.send(results, { key, value: state.get(totals) })
@@ -55,7 +57,12 @@ it.each([
 
 it.each([
   ['an aggregate', source().aggregate('sum', { initial: () => 0, add: () => new Account() })],
-  ['a repartition topic', source().map(() => new Account()).keyBy('owner', () => 'ada')],
+  [
+    'a repartition topic',
+    source()
+      .map(() => new Account())
+      .keyBy('owner', () => 'ada'),
+  ],
 ])('%s rejects them', (_, steps) =>
   withPipeline(async ({ start, put }) => {
     await put(at(5))

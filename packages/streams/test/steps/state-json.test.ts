@@ -132,7 +132,8 @@ it.each([
 })
 
 it('reads what earlier releases have stored for an instance of a class', () => {
-  const text = '{"at":"1970-01-01T00:00:00.005Z","ids":["7"],"$millrace.types":[["bigint",["ids",0]],["Set",["ids"]]]}'
+  const text =
+    '{"at":"1970-01-01T00:00:00.005Z","ids":["7"],"$millrace.types":[["bigint",["ids",0]],["Set",["ids"]]]}'
   expect(parseStateJson(text)).toEqual({ at: '1970-01-01T00:00:00.005Z', ids: new Set([7n]) })
 })
 
