@@ -356,15 +356,14 @@ describe('a copy of a message', () => {
       expect(warnings).toEqual([])
     }))
 
-  it("warns as the result of a pipeline's map", () =>
-    withOrder(async ({ sim, consumer, warnings }) => {
+  it("is rejected as the result of a pipeline's map", () =>
+    withOrder(async ({ consumer }) => {
       const run = consumer().pipeline(
         stream(orders)
           .map((record) => ({ ...record, value: 'new' }))
           .to('audit'),
       )
-      await sim.waitFor(() => run.status().handled === 1)
-      expect(warnings).toEqual(only(/Return only the new value/))
+      await expect(run.done).rejects.toThrow('Return only the new value')
     }))
 })
 

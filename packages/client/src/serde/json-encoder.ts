@@ -1,5 +1,5 @@
 /** Writes a value as JSON, and rejects it if `JSON.stringify` would lose or change the content of any part. */
-import { type JsonPath, stringifyExactJson } from '@millrace/base'
+import { isSameNumber, type JsonPath, stringifyExactJson } from '@millrace/base'
 import { fieldName } from './json-path.ts'
 
 /** What a consumer gets for a `T` that was sent as JSON: a `Date` is a string, and an object with `toJSON` is that method's result. */
@@ -93,7 +93,7 @@ export class JsonEncoder {
       return typeof path.at(-1) === 'number' ? 'JSON would turn undefined into null. Send null' : null
     // Any other bigint is accepted, because consumers get it as one, and may forward it.
     if (typeof value === 'bigint')
-      return allowsBigint || String(Number(value)) !== String(value)
+      return allowsBigint || !isSameNumber(String(Number(value)), String(value))
         ? null
         : "this bigint would come back as a number. Give the serde { bigNumbers: 'bigint' }, or a schema with z.bigint()"
     if (typeof value === 'number' || isInvalidDate(value))

@@ -177,6 +177,7 @@ describe('writing', () => {
     { toJSON: () => NaN },
     5n,
     AMBIGUOUS_ID,
+    10n ** 21n,
     new Map(),
     new Uint8Array(1),
     new Int16Array(1),

@@ -99,7 +99,6 @@ it('a record is logged and serialized with its public fields', () =>
 sampledTests(3, [
   ['map has returned nothing', source().map(() => undefined)],
   ['flatMap must return an array', source().flatMap(() => 'ab')],
-  ['a copy of its record', source().map((record) => ({ ...record, value: 1 }))],
   ['no tariff', source().filter(() => Promise.reject(new Error('no tariff')))],
   ['users: JSON would lose the content of this Set', source().map(() => ({ users: new Set([1]) }))],
   ['cents: JSON would turn NaN into null', source().map(() => ({ cents: NaN }))],
