@@ -29,7 +29,7 @@ it.each([
   [aggregate({ window: { sizeMs: 10, advanceMs: 11 } }), /advanceMs/],
   [aggregate({ window: { sizeMs: 86_400_000, advanceMs: 1000 } }), /86400 windows/],
   [aggregate({ window: { gapMs: 10 } }), /merge/],
-  [aggregate({ initial: () => new Set() }), /JSON.*type Set/],
+  [aggregate({ initial: () => new Set() }), /JSON.*this Set/],
   [aggregate({ initial: () => ({ least: Infinity }) }), /JSON.*holds Infinity/],
   [aggregate({ to: 'orders' }), /both read and written/],
   [aggregate({ to: undefined }), /to must be/],

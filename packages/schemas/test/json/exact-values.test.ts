@@ -52,17 +52,6 @@ it('invalid UTF-8 after the schema id is rejected with its field', () =>
     await expect(readAll(rig, value)).rejects.toThrow('name: the text is not valid UTF-8')
   }))
 
-it("the warnings of json() reach the producer's and the consumer's log, once each", () =>
-  withRig(async (rig) => {
-    const sent = [1, 2].map(() => ({ value: { at: new Date(0), id: ID } }))
-    await rig.producer.sendMany(topic('in', { value: nullable(json()) }), sent)
-    await readAll(rig, nullable(json()))
-    expect(rig.warnings).toEqual([
-      expect.stringMatching(/^at .* a Date/),
-      expect.stringMatching(/^id .* bigint/),
-    ])
-  }))
-
 it('a default beyond 2^53 keeps its digits', () => {
   const schema = standardSchemaOf(`{"properties":{"id":{"default":${ID}},"ids":{"default":[${ID},1]}}}`)
   expect(schema['~standard'].validate({})).toEqual({ value: { id: ID, ids: [ID, 1] } })

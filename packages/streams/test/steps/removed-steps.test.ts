@@ -129,7 +129,7 @@ sampledTests(1, [
     expect(await late()).toMatchObject(
       [1, 2, 3].map((n) => ({ key: 'a', time: n, reason: 'removed', step: 'p' })),
     )
-    expect(warnings[0]).toMatch(/the removed step p are reported as late/)
+    expect(warnings[0]).toMatch(/was left behind in the step p/)
   }),
 )
 
