@@ -1,4 +1,4 @@
-import { json, nullable, topic } from '@millrace/client'
+import { topic } from '@millrace/client'
 import type { Serde } from '@millrace/client'
 import { expect, it } from 'vitest'
 import { z } from 'zod'
