@@ -11,7 +11,7 @@ import {
   text,
   withDefault,
 } from '@millrace/base'
-import type { Serde, Topic } from '@millrace/client'
+import type { JsonSerde, Serde, Topic } from '@millrace/client'
 import { OUTPUT_OPTIONS, RUN_OPTIONS, TOPIC_OPTION } from '@millrace/handlers'
 import type { Attempt, Output, OutputOptions, RunOptions, Store, WindowResult } from '@millrace/handlers'
 import { SCHEDULER_OPTIONS } from '@millrace/reader'
@@ -191,9 +191,15 @@ export interface Aggregation<Item, Sum> {
   /** Merges the aggregates of two sessions. Required for session windows. */
   readonly merge?: ((earlier: Sum, later: Sum) => NoInfer<Sum>) | undefined
   /** How aggregates are stored. Default: JSON that also keeps Date, Set, Map, bigint and bytes. */
-  readonly serde?: Serde<NoInfer<Sum>> | undefined
+  readonly serde?: Serde<NoInfer<Sum>> | JsonSerde<NoInfer<Sum>> | undefined
   /** `final`, the default: one result when a window closes. `updates`: one for each record. */
   readonly emit?: 'final' | 'updates' | undefined
+  /**
+   * If true, `add` changes the aggregate itself instead of a copy, which is faster for a large one. You promise that `add` has no
+   * side effects, shares no object of the aggregate with the program or with another part of it, and returns what the serde gives
+   * back unchanged. Default false.
+   */
+  readonly inPlace?: boolean | undefined
 }
 
 /** The options that aggregates have with and without a window. */
@@ -201,6 +207,7 @@ export const SUM_OPTIONS = {
   initial: required(callback('a function, such as () => 0')),
   add: required(callback('a function, such as (count) => count + 1')),
   serde: anything(),
+  inPlace: flag(),
 }
 
 export const AGGREGATION_OPTIONS = {

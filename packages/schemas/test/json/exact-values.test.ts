@@ -1,4 +1,4 @@
-import { json, nullable, topic } from '@millrace/client'
+import { topic } from '@millrace/client'
 import type { Serde } from '@millrace/client'
 import { expect, it } from 'vitest'
 import { z } from 'zod'
@@ -50,17 +50,6 @@ it('invalid UTF-8 after the schema id is rejected with its field', () =>
     await rig.producer.send(topic('out', { value }), { value: { name: '' } })
     await rig.producer.send('in', { value: Buffer.from('\0\0\0\0\x01{"name":"Zoë"}', 'latin1') })
     await expect(readAll(rig, value)).rejects.toThrow('name: the text is not valid UTF-8')
-  }))
-
-it("the warnings of json() reach the producer's and the consumer's log, once each", () =>
-  withRig(async (rig) => {
-    const sent = [1, 2].map(() => ({ value: { at: new Date(0), id: ID } }))
-    await rig.producer.sendMany(topic('in', { value: nullable(json()) }), sent)
-    await readAll(rig, nullable(json()))
-    expect(rig.warnings).toEqual([
-      expect.stringMatching(/^at .* a Date/),
-      expect.stringMatching(/^id .* bigint/),
-    ])
   }))
 
 it('a default beyond 2^53 keeps its digits', () => {

@@ -75,8 +75,8 @@ export class SinkStep extends Step {
   readonly #rawTopic: ResultTopic
   #tombstoneHeaders: MessageHeader[] | null = null
 
-  /** `keepsKeyBytes` ignores the topic's key serde. `allowsNaN` lets JSON write NaN and infinities as null. @throws ConfigError */
-  constructor(to: unknown, { keepsKeyBytes = false, allowsNaN = false } = {}) {
+  /** `keepsKeyBytes` ignores the topic's key serde. @throws ConfigError */
+  constructor(to: unknown, { keepsKeyBytes = false } = {}) {
     super('to')
     const given = (typeof to === 'string' ? topic(to, { value: json() }) : to) as
       | Partial<ResultTopic>
@@ -87,11 +87,7 @@ export class SinkStep extends Step {
       )
     this.writesJson = isPlainJsonSerde(given.value)
     const key = keepsKeyBytes ? raw() : (given.key ?? raw())
-    this.topic = {
-      name: given.name,
-      key,
-      value: this.writesJson && allowsNaN ? json({ allowNaN: true }) : given.value,
-    } as ResultTopic
+    this.topic = { name: given.name, key, value: given.value } as ResultTopic
     this.#rawTopic = { ...this.topic, value: raw() } as ResultTopic
   }
 

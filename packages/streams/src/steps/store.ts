@@ -1,7 +1,7 @@
 /** Declares a store. */
 import { type OptionTable, withDefault } from '@millrace/base'
 import { ConfigError, registrationOf, resolveOptions } from '@millrace/client'
-import type { Serde } from '@millrace/client'
+import type { JsonSerde, Serde } from '@millrace/client'
 import type { Store } from '@millrace/handlers'
 import { durationOrInfinity } from './option-checks.ts'
 
@@ -24,6 +24,17 @@ const STORE_OPTIONS = { ttlMs: withDefault(durationOrInfinity(1), Infinity) } sa
  * }, { stores: [balances] })
  * ```
  */
+export function store<Value>(
+  name: string,
+  serde: JsonSerde<Value>,
+  options?: { readonly ttlMs?: number | undefined },
+): Store<Value>
+/** Declares a store with any other serde. @throws ConfigError */
+export function store<Value, Input = Value>(
+  name: string,
+  serde: Serde<Value, Input>,
+  options?: { readonly ttlMs?: number | undefined },
+): Store<Value, Input>
 export function store<Value, Input = Value>(
   name: string,
   serde: Serde<Value, Input>,
