@@ -18,7 +18,7 @@ import type { KeyView, Sum } from '../core/windows.ts'
 import type { Aggregation } from '../state-options.ts'
 import { DataCopy } from './data-copy.ts'
 import { Envelope } from './envelope.ts'
-import { requireFunction, requireSync } from './option-checks.ts'
+import { requireSync } from './option-checks.ts'
 import { formatStateJson, stateJson } from './state-json.ts'
 import type { StepContext } from './step.ts'
 import { requireStoreSerde } from './store.ts'
@@ -45,11 +45,8 @@ export class Aggregates {
 
   /** @param label names an aggregate in errors @param writesJson whether results go straight to a JSON topic @throws ConfigError */
   constructor(label: string, options: AggregateFunctions, writesJson = false) {
-    const { initial, add, serde = stateJson, inPlace = false } = options
-    requireFunction('initial', initial, '() => 0')
-    requireFunction('add', add, '(count) => count + 1')
+    const { initial, serde = stateJson, inPlace = false } = options
     requireStoreSerde('the option serde', serde)
-    if (typeof inPlace !== 'boolean') throw new ConfigError('inPlace must be true or false')
     this.#options = { ...options }
     this.#label = label
     this.#serde = isPlainJsonSerde(serde) ? stateJson : serde
