@@ -196,11 +196,10 @@ export class ConsumerCore {
         : planRun({ method, topics, handler, options }, given, cluster)
     requireCompatibleRuns(route, [...this.#runs.values()])
     if (this.closing.signal.aborted) throw new ClosedError('consumer')
-    if (route.isTransform && this.#options.isolationLevel !== 'read_committed') {
-      const text =
-        "a transform reads only committed records, so it ignores isolationLevel: 'read_uncommitted'. Leave that option out, or use run"
-      cluster.warnings.warn('transform:isolation', text)
-    }
+    if (route.isTransform && method !== 'scheduler' && this.#options.isolationLevel !== 'read_committed')
+      throw new ConfigError(
+        "a transform reads only committed records: leave out isolationLevel: 'read_uncommitted', or use run",
+      )
     const isOfSameKind = ({ isTransform }: Route): boolean => isTransform === route.isTransform
     const findRoute: RunPlan['findRoute'] = (topic) =>
       [route, ...this.#runs.values()].find((each) => isOfSameKind(each) && handlesTopic(each, topic))
@@ -210,8 +209,8 @@ export class ConsumerCore {
       method === 'scheduler'
         ? undefined
         : this.createWatch({ group: group.group, method, route, concurrency, includesTopic })
-    if (route.isShared) watch?.onJoin(null)
     const plan = this.#planRun(route, group, options, undefined, watch)
+    watch?.onJoin(null)
     const run = new Run({
       ...plan,
       method: method === 'scheduler' ? 'runScheduler' : method,

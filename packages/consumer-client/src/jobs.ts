@@ -6,7 +6,7 @@ import type { CallOptions } from '@millrace/client'
 import {
   DeadLetters,
   isQueuePaused,
-  originId,
+  messageId,
   readFailure,
   readRetriedJob,
   setQueuePaused,
@@ -147,7 +147,7 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
   }
 
   /**
-   * Finds a job by its `attempt.id`, which is `TOPIC/PARTITION/OFFSET`, or a scheduled job that was not sent yet by its schedule id.
+   * Finds a job by its `attempt.id` or by `TOPIC/PARTITION/OFFSET`, or a scheduled job that was not sent yet by its schedule id.
    * Unless the job is still in its first delivery, this reads the queue's unfinished retries and its dead letters.
    *
    * @returns null if there is no such job, or it is finished
@@ -157,9 +157,9 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
       throw new ConfigError("get needs a job's id, such as 'emails/0/42'")
     return await this.#call('get', options, async (records, signal) => {
       const origin = this.#parseId(id)
-      const sent = origin === null ? null : await this.#findSent(records, origin, signal)
-      const mayBeScheduled = Buffer.byteLength(id) <= SCHEDULE_ID_BYTES_MAX
-      const job = sent ?? (mayBeScheduled ? await this.#findScheduled(this.topic, { id, signal }) : null)
+      const sent = origin === null ? null : await this.#findSent(records, id, origin, signal)
+      const mayBeScheduled = sent === null && Buffer.byteLength(id) <= SCHEDULE_ID_BYTES_MAX
+      const [job = sent] = mayBeScheduled ? await this.#listScheduled(this.topic, { id, limit: 1, signal }) : []
       return job && (await decodeJob(this.#host.cluster, this.#serdes, job, signal))
     })
   }
@@ -255,7 +255,7 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
       const countBefore = jobs.length
       for await (const record of readDelayRange(this.#host, range, this.topic, signal)) {
         const job = this.#fromRecord(record, 'delayed', readFailure(record.headers))
-        if (id === undefined || job.id === id) jobs.push({ ...job, dueAt: record.timestamp + range.delayMs })
+        if (id === undefined || hasId(job, id)) jobs.push({ ...job, dueAt: record.timestamp + range.delayMs })
         if (jobs.length - countBefore >= limit) break
       }
     }
@@ -316,7 +316,7 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
   }
 
   #parseId(id: string): Origin | null {
-    const [, topic, partition, offset] = /^(.+)\/(0|[1-9]\d{0,8})\/(0|[1-9]\d{0,14})$/.exec(id) ?? []
+    const [, topic, partition, offset] = /^([^/]+)\/(0|[1-9]\d{0,8})\/(0|[1-9]\d{0,14})(?:\/\w+)?$/.exec(id) ?? []
     return topic === this.topic ? { topic, partition: Number(partition), offset: Number(offset) } : null
   }
 
@@ -326,16 +326,16 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
    */
   async #findSent(
     records: UnfinishedRecords,
+    id: string,
     origin: Origin,
     signal: AbortSignal,
   ): Promise<StoredJob | null> {
-    const id = originId(origin)
     // A worker begins the schedule id of a retry with the job's partition and offset.
     const idPrefix = `${origin.partition}/${origin.offset}/`
     const searches = [
       () => this.#findFirstDelivery(records, origin),
       () => this.#findDueRetry(records, id),
-      () => this.#findScheduled(this.#retryTopic, { idPrefix, signal }),
+      async () => (await this.#listScheduled(this.#retryTopic, { idPrefix, signal })).find((job) => hasId(job, id)) ?? null,
       () => this.#findInDelayTopics(id, signal),
       () => this.#findDueRetry(records, id),
       () => this.#findDeadLetter(id, signal),
@@ -343,8 +343,9 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
     let unknown: StoredJob | null = null
     for (const search of searches) {
       const job = await search()
-      if (job !== null && job.state !== 'unknown') return job
-      unknown = job ?? unknown
+      if (job === null || !hasId(job, id)) continue
+      if (job.state !== 'unknown') return job
+      unknown = job
     }
     return unknown
   }
@@ -369,7 +370,7 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
     for (const partition of await records.describe(this.#retryTopic, { rangesMax: LIMIT_MAX })) {
       for await (const [record, state] of records.read(partition)) {
         const job = this.#fromRecord(record, state)
-        if (job.id === id && (job.failure?.deliveryCount ?? 0) >= (latest?.failure?.deliveryCount ?? 0))
+        if (hasId(job, id) && (job.failure?.deliveryCount ?? 0) >= (latest?.failure?.deliveryCount ?? 0))
           latest = job
       }
     }
@@ -381,19 +382,14 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
     return (await this.#readDelayTopics(ranges, 1, signal, id))[0] ?? null
   }
 
-  async #findScheduled(topic: string, query: ListScheduledOptions): Promise<StoredJob | null> {
-    return (await this.#listScheduled(topic, { ...query, limit: 1 }))[0] ?? null
-  }
-
   async #findDeadLetter(id: string, signal: AbortSignal): Promise<StoredJob | null> {
     const deadLetters = new DeadLetters(this.#host, { group: this.group })
     if (!(await deadLetters.count({ signal }))?.waiting) return null
-    for await (const record of deadLetters.list({ signal }))
-      if (originId(record.failure.origin) === id)
-        return this.#fromRecord(record, 'failed', {
-          failure: record.failure,
-          headers: record.originalHeaders,
-        })
+    for await (const record of deadLetters.list({ signal })) {
+      const { failure, originalHeaders: headers } = record
+      const job = this.#fromRecord(record, 'failed', { failure, headers })
+      if (hasId(job, id)) return job
+    }
     return null
   }
 
@@ -407,11 +403,12 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
     const copy = (bytes: Buffer | null): Buffer | null => bytes && Buffer.from(bytes)
     const { failure, headers } = split
     const origin = failure?.origin ?? { topic, partition, offset }
+    const timestamp = failure?.timestamp ?? record.timestamp
     return {
-      ...{ id: originId(origin), state, origin, failure },
+      ...{ id: messageId({ ...origin, timestamp, raw, headers }), state, origin, failure },
       raw: { key: copy(raw.key), value: copy(raw.value) },
       headers: headers.map(({ key, value }) => ({ key, value: copy(value) })),
-      timestamp: failure?.timestamp ?? record.timestamp,
+      timestamp,
       dueAt: null,
       schedule: null,
     }
@@ -423,11 +420,10 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
   ): StoredJob {
     const { failure, headers } = this.#splitHeaders(topic, all)
     const origin = failure?.origin ?? null
+    const record = { raw: { key, value }, headers, timestamp: failure?.timestamp ?? dueAt }
     return {
-      ...{ id: origin === null ? id : originId(origin), state: 'delayed', origin, failure },
-      raw: { key, value },
-      headers,
-      timestamp: failure?.timestamp ?? dueAt,
+      ...{ id: origin === null ? id : messageId({ ...origin, ...record }), state: 'delayed', origin, failure },
+      ...record,
       dueAt,
       schedule: { topic, id, isRecurring: cron !== null || everyMs !== null },
     }
@@ -437,4 +433,9 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
   #splitHeaders(topic: string, headers: StoredJob['headers']): Pick<StoredJob, 'failure' | 'headers'> {
     return (topic === this.topic ? null : readRetriedJob(headers)) ?? { failure: null, headers }
   }
+}
+
+/** @param id may lack its hash */
+function hasId(job: StoredJob, id: string): boolean {
+  return `${job.id}/`.startsWith(`${id}/`)
 }

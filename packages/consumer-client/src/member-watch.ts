@@ -1,10 +1,11 @@
 /**
- * Warns of a run or subscription that can't do what the application has asked for: it shares its topic with another handler, it
- * gets no partition, or it has too few partitions for its `concurrency`.
+ * Rejects a consumer's second handler of a topic. Warns of a run or subscription that shares its topic with another consumer's
+ * handler, gets no partition, or has too few partitions for its `concurrency`.
  *
- * Invariant: it only observes. It sets no timer and sends no request, and looks at the member when that takes a step anyway.
+ * Invariant: it sets no timer and sends no request, and looks at the member when that takes a step anyway.
  */
 import { getOrInsert } from '@millrace/base'
+import { ConfigError } from '@millrace/client'
 import type { ClientOptions, Cluster } from '@millrace/client'
 import type { Route } from '@millrace/handlers'
 import type { MemberDriver, MemberObserver } from '@millrace/reader'
@@ -47,19 +48,31 @@ export class MemberWatch implements MemberObserver {
     this.#watches = getOrInsert(watchesByProcess, options.clientOptions.sharing!.process, () => new Set())
   }
 
-  /** @param member null for a worker, whose share group assigns no partitions for it alone */
+  /**
+   * @param member null for a run that has only just been started
+   * @throws ConfigError if another handler of the consumer has one of the topics
+   */
   onJoin(member: MemberDriver | null): void {
     this.#member = member
-    for (const topic of this.#options.route?.topics ?? member!.options.subscription.topics)
-      this.onTopic(topic)
-    for (const other of this.#watches) for (const topic of other.#topics) this.#checkSharing(other, topic)
+    const named = this.#options.route?.topics ?? member!.options.subscription.topics
+    for (const topic of [...named, ...[...this.#watches].flatMap((other) => [...other.#topics])]) {
+      const conflict = this.onTopic(topic)
+      if (conflict !== null) throw conflict
+    }
     this.#watches.add(this)
   }
 
-  onTopic(topic: string): void {
-    if (this.#topics.has(topic) || !this.#options.includesTopic(topic)) return
+  onTopic(topic: string): ConfigError | null {
+    const own = this.#options
+    if (this.#topics.has(topic) || !own.includesTopic(topic)) return null
+    for (const other of this.#watches) {
+      if (!this.#splitsWith(other, topic)) continue
+      const text = `reads ${topic} twice, with ${other.#options.method} and with ${own.method}, so each message goes to only one of the two. To handle every message in both, give each a Consumer with a group of its own. To handle more at once, set concurrency`
+      if (own.cluster === other.#options.cluster) return new ConfigError(`this consumer ${text}`)
+      this.#warn(`shared:${topic}`, `this process ${text}`)
+    }
     this.#topics.add(topic)
-    for (const other of this.#watches) this.#checkSharing(other, topic)
+    return null
   }
 
   onSteadyStep(nowMs: number): void {
@@ -93,23 +106,20 @@ export class MemberWatch implements MemberObserver {
     this.#watches.delete(this)
   }
 
-  #checkSharing(other: MemberWatch, topic: string): void {
+  #splitsWith(other: MemberWatch, topic: string): boolean {
     const [own, theirs] = [this.#options, other.#options]
     const isSameGroup =
       own.group === theirs.group &&
       String(own.clientOptions.bootstrap) === String(theirs.clientOptions.bootstrap)
-    if (other === this || !isSameGroup || !own.includesTopic(topic) || !theirs.includesTopic(topic)) return
+    if (other === this || !isSameGroup || !theirs.includesTopic(topic)) return false
+    if (other.#member?.options.work.isLeft?.() === true) return false
     const [handler, otherHandler] = [own.route?.handler, theirs.route?.handler]
     // An application scales by running the same code in several consumers, which makes a new closure for each.
     const isScaling =
       own.cluster === theirs.cluster
         ? typeof handler === 'function' && handler === otherHandler
         : sourceOf(handler) === sourceOf(otherHandler)
-    if (isScaling && own.method === theirs.method) return
-    this.#warn(
-      `shared:${topic}`,
-      `this process reads ${topic} twice, with ${theirs.method} and with ${own.method}, so each message goes to only one of the two. To handle every message in both, give each a Consumer with a group of its own. To handle more at once, set concurrency`,
-    )
+    return !isScaling || own.method !== theirs.method
   }
 
   #checkConcurrency(total: number, partitions: string): void {

@@ -99,8 +99,8 @@ export interface ReadOptions {
    */
   readonly missingTopic?: MissingTopic | undefined
   /**
-   * What happens to the current message if a loop exits. `done`, the default: a new loop continues after that message.
-   * `again`: the message is delivered again.
+   * Where a new loop continues after a loop has exited by `break` or by an error. `again`: at that loop's message. `done`: after it.
+   * Default: the new loop throws, and so do `position` and `positions`.
    */
   readonly unfinished?: Unfinished | undefined
   /** Aborting makes iteration throw the signal's reason. */

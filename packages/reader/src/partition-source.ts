@@ -17,10 +17,8 @@ export interface PartitionSource {
   beforeDelivery(): void
   /** Called when the application finishes or abandons a message of a stopped partition, or a start offset is found. */
   onProgress(): void
-  /** Called when a stream or other code asks for messages before it has processed the earlier ones. */
+  /** Called when a stream or other code asks for messages before it has processed the earlier ones. @throws to reject that */
   onReadAhead(): void
-  /** Whether messages are committed without a call of `commit`. */
-  readonly commitsAutomatically: boolean
   /** Called when a topic has a new id, which means that it was deleted and created again. */
   onTopicRecreated(): void
   /** Called to have the partition started again at its committed offset. */

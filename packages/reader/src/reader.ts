@@ -39,7 +39,6 @@ import type { ReaderPlan } from './read-plan.ts'
 import { oncePerMicrotask } from './once-per-microtask.ts'
 import { PartitionFinder } from './partition-finder.ts'
 import type { Sink, SinkFactory } from './stream/open-sink.ts'
-import { ReadAheadWatch } from './stream/read-ahead-watch.ts'
 import { StreamPipe, type PipeOptions } from './stream/stream-pipe.ts'
 
 /** A member with more partitions polls their end offsets only once the application has asked for the lag. */
@@ -57,8 +56,8 @@ export interface ReaderContext {
 }
 
 /**
- * Iterate over it for messages, or over `batches()`. Leaving the loop keeps the position: another loop continues where
- * the last one stopped. Iteration throws
+ * Iterate over it for messages, or over `batches()`. Leaving the loop keeps the position. Iteration throws
+ * - `ConfigError` if an earlier loop was left at a message, unless `unfinished` says where to continue,
  * - `OffsetOutOfRangeError` when the next record is gone, unless `offsetReset` allows that,
  * - `CorruptBatchError` for a batch with a wrong checksum or structure that the broker does not repair,
  * - `UnreadableBatchError` for a compression or format that this version cannot read,
@@ -162,12 +161,11 @@ export class Reader<
     })
     this.#inProgress = new InProgressMessages({
       clock: cluster.env.clock,
-      unfinished: plan.unfinished ?? 'done',
+      unfinished: plan.unfinished,
       isShared: source !== undefined,
       repeat: (batch, offset, endOffset) =>
         this.#delivery.redeliver(batch as OpenBatch<Key, Value>, offset, endOffset),
       repeatsOf: (cursor) => this.#delivery.redeliveryOffsets(cursor),
-      onPassed: (cursor, offset, wasLeftTwice) => this.#warnOfSkippedMessage(cursor, offset, wasLeftTwice),
       onDrained: () => source?.onProgress(),
     })
     source?.attach(this.#createControls())
@@ -306,8 +304,10 @@ export class Reader<
     return this.#cursors.isPaused(this.#resolvePartition(partition))
   }
 
-  /** Offset of the next message of a partition; null until it was looked up. */
+  /** Offset of the next message of a partition; null until it was looked up. @throws ConfigError as `positions` does */
   position(partition: PartitionRef): number | null {
+    // A group continues at its commits, so nothing is skipped if its member reports a position after the message.
+    if (this.#plan.source === undefined) this.#inProgress.requireKnownPosition()
     const cursor = this.#cursors.get(this.#resolvePartition(partition))
     const position = cursor === undefined ? -1 : this.#inProgress.nextOffset(cursor)
     return position < 0 ? null : position
@@ -316,8 +316,11 @@ export class Reader<
   /**
    * The next offset of each partition. Save it, as JSON if you like, and pass it to `read` as `from`. Partitions
    * without a known position yet are left out.
+   *
+   * @throws ConfigError if a loop was left at a message, unless `unfinished` says where to continue
    */
   get positions(): Required<PartitionOffset>[] {
+    this.#inProgress.requireKnownPosition()
     return [...this.#cursors.values()].flatMap((cursor) => {
       const offset = this.#inProgress.nextOffset(cursor)
       return offset < 0 ? [] : [{ topic: cursor.topic, partition: cursor.partition, offset }]
@@ -382,22 +385,8 @@ export class Reader<
 
   /** The hooks for an iterator that the application gets, and might pass to a stream. */
   #createWatchedHooks(): IterationHooks {
-    const hooks = this.#createIterationHooks()
     const { source } = this.#plan
-    if (source === undefined) return hooks
-    const { holds } = this.#inProgress
-    const readAhead = new ReadAheadWatch({
-      clock: this.#cluster.env.clock,
-      loop: hooks.loop,
-      onDetected: () => source.onReadAhead(),
-      onStreamFailed: (recent) => {
-        if (!source.commitsAutomatically) return
-        for (const hold of recent) holds.add(hold)
-        this.#rewind(recent.flatMap(({ cursors }) => cursors))
-        for (const hold of recent) holds.delete(hold)
-      },
-    })
-    return { ...hooks, readAhead }
+    return { ...this.#createIterationHooks(), onReadAhead: source && (() => source.onReadAhead()) }
   }
 
   #rewind(cursors: Iterable<PartitionCursor>): void {
@@ -419,6 +408,7 @@ export class Reader<
         this.#inProgress.onNext(loop)
         this.#plan.signal?.throwIfAborted()
         if (this.#failure !== null) throw this.#takeFailure(this.#failure)
+        if (this.#inProgress.hasExitedLoops && !this.#isClosed) this.#inProgress.redeliverExited()
         if (this.#isReady) this.#fetcher.resume()
       },
       onEnd: () => {
@@ -516,19 +506,6 @@ export class Reader<
       `seek:${name}`,
       `a seek of ${name} is ignored: this member does not have the partition`,
     )
-  }
-
-  #warnOfSkippedMessage({ topic, partition }: PartitionCursor, offset: number, wasLeftTwice: boolean): void {
-    if (this.#plan.source === undefined || this.#plan.unfinished !== undefined) return
-    const message = `a loop was left at offset ${offset} of ${partitionName({ topic, partition })}, and a new loop continues after it, so that message counts as processed. Subscribe with unfinished: 'again' to get it again, or with unfinished: 'done' to end this warning`
-    // Warn only once per topic, because the application may routinely `break` out of its loop. But if two loops exited on the
-    // same message, that message gets its own warning.
-    const cause = wasLeftTwice ? `${partitionName({ topic, partition })}:${offset}` : topic
-    this.#cluster.warnings.warn(`unfinished:${cause}`, message, {
-      topic,
-      partition,
-      offset,
-    })
   }
 
   /* ------------------------------------------------ partitions */

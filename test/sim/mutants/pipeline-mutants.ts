@@ -181,8 +181,8 @@ export const pipelineMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'packages/streams/src/steps/sort-step.ts',
-        find: 'series === null ? record.id : ',
-        replace: 'true ? record.id : ',
+        find: 'series === null ? record.path : ',
+        replace: 'true ? record.path : ',
       },
     ],
   },

@@ -2,6 +2,7 @@
 import { isUint8Array } from 'node:util/types'
 import { ConfigError } from '@millrace/client'
 import type { MessageHeader } from '@millrace/reader'
+import { ID_HEADER, messageId } from '../message-id.ts'
 import type { RecordCopy } from './copy-writer.ts'
 import type { DeadLetter, LetterEdit, RedriveOptions } from './dead-letter-types.ts'
 import { failureHeaders } from './failure-headers.ts'
@@ -18,7 +19,7 @@ export function validateEditOption({ edit, to }: RedriveOptions): void {
     )
 }
 
-/** Appends the failure headers last, so that an edit can't change the origin. @throws ConfigError, or what `edit` throws */
+/** Appends the id and the failure headers, so that an edit can't change the message's identity. @throws ConfigError, or what `edit` throws */
 export function applyEdit(
   deadLetter: DeadLetter,
   edit: (deadLetter: DeadLetter) => LetterEdit,
@@ -32,10 +33,14 @@ export function applyEdit(
       `edit can't change ${unknown}: return only key, value or headers, such as ${EXAMPLE}`,
     )
   const { key = deadLetter.key, value = deadLetter.value, headers = deadLetter.originalHeaders } = changes
+  const { failure, originalHeaders } = deadLetter
+  const timestamp = failure.timestamp ?? deadLetter.timestamp
+  const id = messageId({ ...failure.origin, timestamp, raw: deadLetter, headers: originalHeaders })
+  const own = encodeHeaders(headers).filter((header) => header.key !== ID_HEADER)
   return {
     key: encodeField('key', key),
     value: encodeField('value', value),
-    headers: [...encodeHeaders(headers), ...failureHeaders(deadLetter.failure)],
+    headers: [...own, { key: ID_HEADER, value: Buffer.from(id) }, ...failureHeaders(failure)],
   }
 }
 

@@ -76,7 +76,7 @@ export function readFailure(all: readonly MessageHeader[]): {
   if (topic === '' || partition === null || offset === null) return { failure: null, headers: [...all] }
   const failure = {
     origin: { topic, partition, offset },
-    timestamp: number('timestamp'),
+    timestamp: text('timestamp') === '-1' ? -1 : number('timestamp'),
     group: text('group'),
     deliveryCount: number('delivery.count') ?? 0,
     delayCount: number('delay.count') ?? 0,

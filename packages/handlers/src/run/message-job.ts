@@ -105,19 +105,17 @@ export class MessageJob extends Job<JobHandling> {
   }
 }
 
-/**
- * @returns undefined if the application's `order` function returns that
- * @throws if that function throws, or returns an object other than a Buffer
- */
-export function orderKey(order: RunSettings['order'], message: AnyMessage): OrderKey | null | undefined {
+/** @throws if the application's `order` function throws, or returns undefined or an object other than a Buffer */
+export function orderKey(order: RunSettings['order'], message: AnyMessage): OrderKey | null {
   if (order === 'key') return Message.keyBytes(message)
   if (typeof order !== 'function') return null
   const key: unknown = order(message)
-  if (key === null || key === undefined || typeof key === 'string' || typeof key === 'number') return key
+  if (key === null || typeof key === 'string' || typeof key === 'number') return key
   if (typeof key === 'bigint' || typeof key === 'boolean') return String(key)
   if (Buffer.isBuffer(key)) return key.toString('latin1')
   // Reject objects: they compare by identity, so no two messages would share a key and nothing would be ordered.
-  throw new ConfigError('the function in order has returned an object: return a string, a number or null')
+  const what = key === undefined ? 'undefined' : 'an object'
+  throw new ConfigError(`the function in order has returned ${what}: return a string, a number, or null for no order`)
 }
 
 export function withCrashError(handling: JobHandling, during: string): JobHandling {

@@ -11,6 +11,7 @@ import { partitionName, TimeoutError } from '@millrace/client'
 import type { Warnings } from '@millrace/client'
 import type { PartitionQueue } from '@millrace/member'
 import { HandlerError } from '../errors.ts'
+import { messageId } from '../message-id.ts'
 import type { Attempts, MessageTask } from './attempts.ts'
 import type { AnyMessage } from './route.ts'
 
@@ -29,8 +30,8 @@ const LATE_SUCCESSES_MAX = 1000
 export class OverdueAttempts {
   readonly #options: OverdueOptions
   readonly #overdue = new Set<MessageTask>()
-  /** The messages whose handler succeeded after the partition was lost, by partition and offset, oldest first. */
-  readonly #lateSuccesses = new Map<string, AnyMessage>()
+  /** The ids of the messages whose handler succeeded after the partition was lost, by partition and offset, oldest first. */
+  readonly #lateSuccesses = new Map<string, string>()
   #hasStopped = false
 
   constructor(options: OverdueOptions) {
@@ -69,7 +70,7 @@ export class OverdueAttempts {
   onSettled(task: MessageTask, hasSucceeded: boolean): void {
     if (this.#overdue.size === 0 || !this.#overdue.delete(task) || !hasSucceeded) return
     for (const job of task.jobs) {
-      if (job.queue.isClosed) this.#lateSuccesses.set(offsetKey(job.queue, job.offset), job.message)
+      if (job.queue.isClosed) this.#lateSuccesses.set(offsetKey(job.queue, job.offset), messageId(job.message))
       if (this.#lateSuccesses.size > LATE_SUCCESSES_MAX)
         this.#lateSuccesses.delete(this.#lateSuccesses.keys().next().value!)
     }
@@ -81,18 +82,10 @@ export class OverdueAttempts {
     const earlier = this.#lateSuccesses.get(offsetKey(queue, offset))
     this.#lateSuccesses.delete(offsetKey(queue, offset))
     // After a truncation, or in a topic that was created again, another record may have the same offset.
-    return earlier !== undefined && isSameRecord(earlier, message)
+    return earlier !== undefined && earlier === messageId(message)
   }
 }
 
 function offsetKey(queue: PartitionQueue, offset: number): string {
   return `${queue.name}:${offset}`
-}
-
-function isSameRecord(one: AnyMessage, other: AnyMessage): boolean {
-  const isSame = (field: 'key' | 'value'): boolean => {
-    const [mine, theirs] = [one.raw[field], other.raw[field]]
-    return mine === null || theirs === null ? mine === theirs : mine.equals(theirs)
-  }
-  return one.timestamp === other.timestamp && isSame('key') && isSame('value')
 }

@@ -62,7 +62,6 @@ export interface FeedHost {
   /** Tells the scheduler that the partition may have a job ready. */
   readonly wake: (feed: PartitionFeed) => void
   readonly hasSucceeded: (queue: PartitionQueue, offset: number, message: AnyMessage) => boolean
-  readonly onOrderUndefined: (message: AnyMessage) => void
   readonly onUnreadable: (error: unknown) => void
   /** For a source that runs several of its jobs in one attempt. */
   readonly batches: {
@@ -355,14 +354,13 @@ export class PartitionFeed<Item extends MessageJob = MessageJob>
         `its handler had only the message at offset ${message.offset} of ${partitionName(message)}`,
       )
     if (this.#host.hasSucceeded(this.queue, offset, message)) kind = { ...handling, hasSucceeded: true }
-    let key: OrderKey | null | undefined = null
+    let key: OrderKey | null = null
     try {
       if (kind.problem === null) key = orderKey(kind.route.settings.order, message)
     } catch (error) {
       kind = { ...kind, problem: { error, mayBeSkipped: true } }
     }
-    if (key === undefined) this.#host.onOrderUndefined(message)
-    const job = this.jobs.create(offset, key ?? null, this.messageBytes, kind, message)
+    const job = this.jobs.create(offset, key, this.messageBytes, kind, message)
     job.feed = this
     job.isAlone = isAlone
     job.failures = this.#failures

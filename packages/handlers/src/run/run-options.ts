@@ -29,8 +29,8 @@ export interface Attempt extends BatchAttempt {
   /** Where the message was first stored. It stays the same through retries and redrives. A timer has no origin of its own. */
   readonly origin: Origin
   /**
-   * Identifies the message or timer within the group, as a key for idempotent side effects. It is the same in every attempt, also
-   * after a crash. A redrive to the source topic creates a new message, with a new id.
+   * Identifies the message or timer, as a key for idempotent side effects. It is the same in every attempt, also after a crash or a
+   * redrive, and differs in a recreated topic. A redrive to the source topic creates a new message, with a new id.
    */
   readonly id: string
 }

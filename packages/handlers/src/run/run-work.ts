@@ -217,10 +217,6 @@ export class RunWork implements GroupWork<PartitionFeed> {
       // transform, because its output was dropped with the partition.
       hasSucceeded: (queue, offset, message) =>
         this.outcomes.commits === null && this.#overdue.takeLateSuccess(queue, offset, message),
-      onOrderUndefined: ({ topic }) => {
-        const text = `the function in order has returned undefined for a message of ${topic}, which therefore runs in no order. If that is intended, return null`
-        cluster.warnings.warn(`run:order:${topic}`, text)
-      },
       onUnreadable: (error) => void this.stopAfterBacklog(error as Error),
       batches: {
         // The listeners of a signal belong to one job.

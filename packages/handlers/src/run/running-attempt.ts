@@ -1,6 +1,7 @@
 /** The second argument of a handler. Its signal is made only if the handler asks for it, because that takes microseconds. */
 import { ConfigError, requireBetween } from '@millrace/client'
 import type { Origin } from '../failures/failure-headers.ts'
+import { messageId } from '../message-id.ts'
 import type { AnyMessage } from './route.ts'
 import type { JobAttempt } from './run-options.ts'
 
@@ -65,7 +66,7 @@ export class RunningAttempt implements JobAttempt {
   }
 
   get id(): string {
-    return originId(this.#message)
+    return messageId(this.#message)
   }
 
   get signal(): AbortSignal {
@@ -84,8 +85,4 @@ export class RunningAttempt implements JobAttempt {
   get timers(): never {
     throw new ConfigError('timers need a transform with the option onTimer, which handles them')
   }
-}
-
-export function originId({ topic, partition, offset }: Origin): string {
-  return `${topic}/${partition}/${offset}`
 }

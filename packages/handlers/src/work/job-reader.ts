@@ -8,10 +8,10 @@ import type { AcquisitionLock, DeliveryHistory } from '@millrace/member'
 import { decodeJobRetry } from '@millrace/producer-client/scheduling'
 import { Message } from '@millrace/reader'
 import type { AcquiredRecord, MessageHeader } from '@millrace/reader'
+import { messageId } from '../message-id.ts'
 import type { JobHandling } from '../run/message-job.ts'
 import { restoreMessage } from '../run/restore-message.ts'
 import { withJobRetry } from '../run/run-settings.ts'
-import { originId } from '../run/running-attempt.ts'
 import { readRetriedJob } from './job-record.ts'
 import type { RetriedJob } from './job-record.ts'
 import type { QueueTopics } from './queue-topics.ts'
@@ -76,8 +76,9 @@ export class JobReader {
   /** Lets the throttle recognize the job if it returns to this worker. Otherwise no failure of a bad job would ever count. */
   remember({ message, throttleKey, kind }: ShareJob): void {
     if (kind.route.settings.throttle === null) return
-    this.#throttleKeys.delete(originId(message))
-    this.#throttleKeys.set(originId(message), throttleKey)
+    const id = messageId(message)
+    this.#throttleKeys.delete(id)
+    this.#throttleKeys.set(id, throttleKey)
     if (this.#throttleKeys.size > THROTTLE_KEYS_MAX)
       this.#throttleKeys.delete(this.#throttleKeys.keys().next().value!)
   }
@@ -103,7 +104,7 @@ export class JobReader {
     // The writer's clock may be ahead of ours, so never wait longer than it meant to.
     const restMs = Math.min(progress.waitMs, progress.dueAt - this.#options.cluster.env.clock.wallMs())
     job.dueAtMs += Math.max(0, restMs)
-    job.earlierThrottleKey = this.#throttleKeys.get(originId(job.message)) ?? null
+    if (this.#throttleKeys.size > 0) job.earlierThrottleKey = this.#throttleKeys.get(messageId(job.message)) ?? null
   }
 
   /** @returns whether the job is finished */

@@ -2,16 +2,15 @@
  * Stores a job for its next attempt, which the share group delivers from the job retry topic. A job that is not due for a while is a
  * scheduled message for that topic.
  */
-import { createHash } from 'node:crypto'
 import { jobRetryTopic, messageOf } from '@millrace/base'
 import { delay } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
 import type { RecordCopy } from '../failures/copy-writer.ts'
 import type { FailureTopic } from '../failures/create-topics.ts'
 import type { Failure } from '../failures/failure-headers.ts'
+import { messageId } from '../message-id.ts'
 import type { AnyMessage } from '../run/route.ts'
 import type { RunTopics } from '../run/run-topics.ts'
-import { originId } from '../run/running-attempt.ts'
 import { retriedJobHeaders } from './job-record.ts'
 import type { JobProgress } from './job-record.ts'
 
@@ -37,7 +36,6 @@ export interface JobWait {
   readonly isScheduled: boolean
 }
 
-const ID_LENGTH = 22
 const START_OFFSET_POLL_MS = 200
 
 export class JobStore {
@@ -77,7 +75,9 @@ export class JobStore {
   ): Promise<boolean> {
     const { cluster, topics, onScheduled } = this.#options
     const { clock } = cluster.env
-    const [id, dueAtMs] = [scheduleIdOf(job.message), clock.monoMs() + waitMs]
+    // If a crash repeats an attempt, the later retry replaces the earlier one. With the topic's name, the id could be too long.
+    const id = messageId(job.message).slice(job.message.topic.length + 1)
+    const dueAtMs = clock.monoMs() + waitMs
     try {
       await topics.writeTo(topic, signal, (writer) => {
         const delayMs = Math.max(0, dueAtMs - clock.monoMs())
@@ -125,14 +125,3 @@ export class JobStore {
 }
 
 const NO_WAIT = { dueAt: 0, waitMs: 0 }
-
-/**
- * A job has one id in all its attempts, so if a crash repeats an attempt, the later retry replaces the earlier one. The content is part of
- * the id, because another job gets the same origin if the topic is created again.
- */
-function scheduleIdOf(message: AnyMessage): string {
-  const { key, value } = message.raw
-  const hash = createHash('sha256').update(`${originId(message)} ${message.timestamp} ${key?.length} `)
-  for (const bytes of [key, value]) if (bytes !== null) hash.update(bytes)
-  return `${message.partition}/${message.offset}/${hash.digest('base64url').slice(0, ID_LENGTH)}`
-}

@@ -13,7 +13,6 @@ import type { Acquired, AcquiredRecord, ReaderWait, ShareConsumerOptions, ShareW
 import type { MessageJob } from '../run/message-job.ts'
 import type { JobCounts, RunSource, SourceHost } from '../run/run-source.ts'
 import type { RunTopics } from '../run/run-topics.ts'
-import { originId } from '../run/running-attempt.ts'
 import { CrashedJobs } from './crashed-jobs.ts'
 import { JobReader } from './job-reader.ts'
 import type { ReadJob } from './job-reader.ts'
@@ -395,7 +394,7 @@ export class ShareFeed implements RunSource, JobSource, ShareWork {
     if (nowMs < (this.#warnedAtMs.get(cause) ?? -Infinity) + WARNING_INTERVAL_MS) return
     this.#warnedAtMs.set(cause, nowMs)
     const text = `group ${group}: the job at offset ${offset} of ${partitionName(message)} ${what}`
-    this.#cluster.warnings.warn(`work:${cause}:${group}:${originId(message)}`, text, {
+    this.#cluster.warnings.warn(`work:${cause}:${group}:${partitionName(message)}:${offset}`, text, {
       group,
       topic,
       partition,

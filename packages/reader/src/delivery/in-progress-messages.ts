@@ -1,15 +1,14 @@
 /**
  * Tracks what the application has received and not finished. A "loop" is one of the application's `for await` loops. A message or
  * batch is in progress until its loop asks for the next one. If the loop exits, the message stays unfinished until it is
- * redelivered or a later loop continues after it.
+ * redelivered, committed, or passed under `unfinished: 'done'`.
  */
 import type { Clock } from '@millrace/base'
+import { ConfigError } from '@millrace/client'
 import type { TopicPartition } from '@millrace/client'
 import type { Unfinished } from './unfinished.ts'
 import type { PartitionCursor } from '../fetch/partition-cursor.ts'
 import type { OpenBatch } from './open-batch.ts'
-
-const HANDED_OVER_OFFSETS_MAX = 1_000
 
 type AnyBatch = OpenBatch<unknown, unknown>
 
@@ -32,12 +31,12 @@ export interface MessageHold {
   /** The lowest held offset of the partition; undefined if there is none. */
   firstOffset(cursor: PartitionCursor): number | undefined
   /** Called when a partition with held messages is stopped. Its handover waits for them. */
-  readonly onStopped: (() => void) | undefined
+  readonly onStopped: () => void
 }
 
 export interface InProgressOptions {
   readonly clock: Clock
-  readonly unfinished: Unfinished
+  readonly unfinished: Unfinished | undefined
   /**
    * If true, when a `for await` loop exits while processing a message, that message is redelivered to another running loop, even
    * with `unfinished: 'done'`.
@@ -47,8 +46,6 @@ export interface InProgressOptions {
   readonly repeat: (batch: AnyBatch, offset: number, endOffset: number) => void
   /** The first offset of each range that awaits redelivery. */
   readonly repeatsOf: (cursor: PartitionCursor) => number[]
-  /** Called when a later loop skips an unfinished message and continues after it. */
-  readonly onPassed: (cursor: PartitionCursor, offset: number, wasLeftTwice: boolean) => void
   /** Called when a loop finishes or abandons a message of a stopped partition. */
   readonly onDrained: () => void
 }
@@ -59,9 +56,6 @@ export class InProgressMessages {
   readonly #loops = new Set<LoopState>()
   /** The messages or batches that loops were working on when they exited. */
   #exitedLoops: LoopState[] = []
-  /** Offsets of the messages that an exiting loop has passed on to another loop. */
-  readonly #handedOverOffsets = new WeakMap<PartitionCursor, Set<number>>()
-  readonly #exitedTwice = new WeakSet<LoopState>()
   #hasLoopStarted = false
   /**
    * The number of `next` calls by all loops. `#seenPolls` is the value that `busyMs` last saw here, and `#seenAtMs` is the time
@@ -78,6 +72,10 @@ export class InProgressMessages {
   /** Whether at least one loop has started, and all loops have exited. */
   get haveAllLoopsExited(): boolean {
     return this.#loops.size === 0 && this.#hasLoopStarted
+  }
+
+  get hasExitedLoops(): boolean {
+    return this.#exitedLoops.length > 0
   }
 
   get loopCount(): number {
@@ -108,7 +106,30 @@ export class InProgressMessages {
     loop.polls++
     this.#polls++
     if (batch !== null && (batch.leftAtOffset >= 0 || batch.cursor.isStopped)) this.#onCompleted(batch, loop)
-    if (this.#exitedLoops.length > 0) this.#redeliverExited()
+  }
+
+  /**
+   * Decides what to redeliver from the loops that exited. Call it only when a later loop asks for more, because the
+   * application may still read a batch after its loop exited.
+   * @throws as `requireKnownPosition`
+   */
+  redeliverExited(): void {
+    this.requireKnownPosition()
+    for (const loop of this.#exitedLoops.splice(0))
+      this.#options.repeat(loop.batch!, this.#redeliveryOffset(loop), loop.endOffset)
+  }
+
+  /** @throws ConfigError if a loop has exited on a message, and the application has not said whether that message is finished */
+  requireKnownPosition(): void {
+    if (this.#options.unfinished !== undefined) return
+    const left = this.#exitedLoops.find(
+      (loop) => !loop.batch!.isSuperseded && this.#redeliveryOffset(loop) > loop.offset,
+    )
+    if (left === undefined) return
+    const orCommit = this.#options.isShared ? ', or commit the message' : ''
+    throw new ConfigError(
+      `a loop was left at offset ${left.offset} of ${left.batch!.cursor.name}, and the reader can't tell an error from a break. To get that message again, open the reader with unfinished: 'again'. To continue after it, use unfinished: 'done'${orCommit}`,
+    )
   }
 
   /** Called when a loop exits, by `break` or by an error: an iterator cannot tell the two apart. */
@@ -116,7 +137,7 @@ export class InProgressMessages {
     if (!this.#loops.delete(loop) || loop.batch === null) return
     const { isShared, repeat, onDrained } = this.#options
     const hasOthers = isShared && [...this.#loops].some(({ polls }) => polls > 0)
-    if (hasOthers && !this.#recordExitAndCheckRepeat(loop)) repeat(loop.batch, loop.offset, loop.endOffset)
+    if (hasOthers) repeat(loop.batch, loop.offset, loop.endOffset)
     else this.#exitedLoops.push(loop)
     if (loop.batch.cursor.isStopped) onDrained()
   }
@@ -136,7 +157,7 @@ export class InProgressMessages {
 
   /** Called when the group member stops a partition. */
   onStopped(cursor: PartitionCursor): void {
-    for (const hold of this.holds) if (hold.firstOffset(cursor) !== undefined) hold.onStopped?.()
+    for (const hold of this.holds) if (hold.firstOffset(cursor) !== undefined) hold.onStopped()
   }
 
   /** Called when held messages are finished, because a handover may be waiting for them. */
@@ -236,48 +257,13 @@ export class InProgressMessages {
     if (batch.cursor.isStopped) this.#options.onDrained()
   }
 
-  /** Redelivers the rest of a batch that the application stopped iterating, so that a group doesn't commit past it. */
-  #onBatchAbandoned(batch: AnyBatch, { offset, endOffset }: LoopState): void {
-    const { isShared, unfinished, repeat, onPassed } = this.#options
-    const { leftAtOffset } = batch
-    if (!isShared && unfinished !== 'again') return
-    const from = Math.max(offset, unfinished === 'again' ? leftAtOffset : leftAtOffset + 1)
-    if (from > offset && from > leftAtOffset && from < endOffset) onPassed(batch.cursor, leftAtOffset, false)
-    repeat(batch, from, endOffset)
+  /** An exit from the inner loop over a batch counts like any other, so that the rest of the batch is not passed. */
+  #onBatchAbandoned(batch: AnyBatch, loop: LoopState): void {
+    if (!this.#options.isShared && this.#options.unfinished === 'done') return
+    this.#exitedLoops.push({ ...loop, batch, offset: Math.max(loop.offset, batch.leftAtOffset) })
   }
 
-  /**
-   * Records that a loop exited on this message, and returns true if another loop did so before. With `unfinished: 'done'`, the
-   * message is then not handed over again, because one bad message would otherwise end every loop.
-   */
-  #recordExitAndCheckRepeat(loop: LoopState): boolean {
-    const { batch, offset } = loop
-    if (this.#options.unfinished === 'again') return false
-    const offsets = this.#handedOverOffsets.get(batch!.cursor) ?? new Set()
-    if (offsets.delete(offset)) {
-      this.#exitedTwice.add(loop)
-      return true
-    }
-    if (offsets.size >= HANDED_OVER_OFFSETS_MAX) offsets.clear()
-    this.#handedOverOffsets.set(batch!.cursor, offsets.add(offset))
-    return false
-  }
-
-  /**
-   * Decides what to redeliver from the loops that exited. It runs only when a later loop asks for more, because the
-   * application may still read a batch after its loop exited.
-   */
-  #redeliverExited(): void {
-    for (const loop of this.#exitedLoops.splice(0)) {
-      const batch = loop.batch!
-      if (batch.isSuperseded) continue
-      const offset = this.#redeliveryOffset(loop)
-      if (offset > loop.offset) this.#options.onPassed(batch.cursor, offset - 1, this.#exitedTwice.has(loop))
-      this.#options.repeat(batch, offset, loop.endOffset)
-    }
-  }
-
-  /** Where redelivery starts after a loop exits. With `unfinished: 'done'`, messages that the loop received are skipped. */
+  /** Where redelivery starts after a loop exits. Except with `again`, that is after the messages that the loop received. */
   #redeliveryOffset({ batch, offset, endOffset }: LoopState): number {
     if (this.#options.unfinished === 'again') return offset
     return Math.max(offset, Math.min(endOffset, batch!.nextOffset))

@@ -1,7 +1,7 @@
 /** Async iterators over messages and batches. Data that is already fetched costs one resolved promise per item. */
 import type { Message } from '../message.ts'
 import { MessageBatch } from '../message-batch.ts'
-import type { ReadAheadWatch } from '../stream/read-ahead-watch.ts'
+import { isCalledByStream } from '../stream/stream-caller.ts'
 import type { Delivery } from './delivery.ts'
 import type { LoopState } from './in-progress-messages.ts'
 import type { OpenBatch } from './open-batch.ts'
@@ -9,8 +9,8 @@ import type { OpenBatch } from './open-batch.ts'
 export interface IterationHooks {
   /** The message or batch that this loop is working on. */
   readonly loop: LoopState
-  /** Set if reading ahead would make a group commit unprocessed messages. */
-  readonly readAhead?: ReadAheadWatch | undefined
+  /** Called if the caller asks for messages before it has processed the earlier ones. If it throws, iteration ends. */
+  readonly onReadAhead?: (() => void) | undefined
   /** Called before each wait. Returns the setup that must finish before the first item, or null once it is done. */
   readonly prepare: () => Promise<void> | null
   /** Called each time the application asks for the next item. If it throws, iteration ends. */
@@ -18,6 +18,9 @@ export interface IterationHooks {
   /** Called when the loop exits early, runs to its end, or fails. */
   readonly onEnd: () => void
 }
+
+/** Capturing a stack is slow. A stream shows in the first calls, even behind generators. */
+const INSPECTED_CALLS = 4
 
 /** Takes the next item out of a batch; null after the last one. */
 type TakeItem<Key, Value, Item> = (
@@ -90,42 +93,40 @@ class DeliveryIterator<Key, Value, Item> implements AsyncIterableIterator<Item> 
   /** The most recent `next` call that is still pending. Later calls wait for it. */
   #pendingNext: Promise<IteratorResult<Item>> | null = null
   #isDone = false
+  #callsToInspect: number
 
   constructor(delivery: Delivery<Key, Value>, hooks: IterationHooks, take: TakeItem<Key, Value, Item>) {
     this.#delivery = delivery
     this.#hooks = hooks
     this.#take = take
+    this.#callsToInspect = hooks.onReadAhead === undefined ? 0 : INSPECTED_CALLS
   }
 
   next(): Promise<IteratorResult<Item>> {
-    const { readAhead } = this.#hooks
-    if (readAhead?.isActive === true) readAhead.onNext()
-    if (this.#pendingNext === null) {
-      try {
-        const item = this.#isDone ? null : this.#takeNow()
-        if (item !== null) return Promise.resolve({ done: false, value: item })
-      } catch (error) {
-        return Promise.reject(this.#endWithError(error))
-      }
-    } else readAhead?.onReadAhead()
+    try {
+      if (this.#pendingNext !== null || (this.#callsToInspect > 0 && this.#inspectCaller()))
+        this.#hooks.onReadAhead?.()
+      const item = this.#isDone || this.#pendingNext !== null ? null : this.#takeNow()
+      if (item !== null) return Promise.resolve({ done: false, value: item })
+    } catch (error) {
+      return Promise.reject(this.#endWithError(error))
+    }
     return this.#enqueueNext()
   }
 
   return(): Promise<IteratorResult<Item>> {
-    return this.#exit(undefined)
-  }
-
-  /** `Readable.from` calls this method when its stream is destroyed with an error. */
-  async throw(error: unknown): Promise<IteratorResult<Item>> {
-    await this.#exit(error)
-    throw error
-  }
-
-  #exit(error: unknown): Promise<IteratorResult<Item>> {
-    if (!this.#isDone) this.#hooks.readAhead?.onExit(error)
     this.#isDone = true
     this.#hooks.onEnd()
     return Promise.resolve({ done: true, value: undefined })
+  }
+
+  throw(error: unknown): Promise<IteratorResult<Item>> {
+    return Promise.reject(this.#endWithError(error))
+  }
+
+  #inspectCaller(): boolean {
+    this.#callsToInspect--
+    return isCalledByStream()
   }
 
   [Symbol.asyncIterator](): this {

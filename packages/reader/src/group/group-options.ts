@@ -66,9 +66,8 @@ export interface SubscribeOptions {
   /** `false` is another way to say `commit: 'manual'`. */
   readonly autoCommit?: boolean | undefined
   /**
-   * What happens to a loop's current message when the loop exits by `break` or by an error. `done`, the default: it
-   * counts as processed as soon as a new loop on this reader asks for the next message. `again`: the new loop gets it
-   * again.
+   * Where a new loop continues after a loop has exited by `break` or by an error. `again`: at that loop's message. `done`: after it.
+   * Default: the new loop throws, unless you have committed the message.
    */
   readonly unfinished?: Unfinished | undefined
   /** Aborting ends the loop after the current message, commits what was processed, and leaves the group at once. */

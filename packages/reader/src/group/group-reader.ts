@@ -20,7 +20,7 @@ const CLOSE_WAIT_MS = 5_000
 /**
  * Iterate over it for messages, or over `batches()`; several loops share the work. A message counts as processed when
  * its loop asks for the next one. If a loop exits by `break` or an error, its message goes to another loop if there is
- * one. Otherwise it stays uncommitted, and `unfinished` says whether a later loop gets it again. The member keeps its
+ * one. Otherwise it stays uncommitted, and a later loop throws unless `unfinished` says where to continue. The member keeps its
  * partitions until it is closed, or until the same consumer subscribes to the topic again.
  *
  * Joining happens with the first request for a message. Iteration ends when the reader is closed or its signal aborts.
@@ -80,7 +80,7 @@ export class GroupReader<
 
   /**
    * Writes the messages to a stream, and commits only what the stream has confirmed. See `Reader.pipeTo`. Use it instead of
-   * `pipeline(reader, sink)` and `Readable.from(reader)`, which read ahead, so that commits include buffered messages.
+   * `pipeline(reader, sink)` and `Readable.from(reader)`, which read ahead, and throw with automatic commits.
    */
   pipeTo(sink: Sink | SinkFactory, options?: PipeOptions<Item>): Promise<void> {
     return this.#reader.pipeTo(sink, options)

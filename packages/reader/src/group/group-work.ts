@@ -36,6 +36,8 @@ export interface GroupWork<Held extends AssignedPartition = AssignedPartition> {
   isIdle?(): boolean
   /** Called when a loop's caller asks for messages before it has processed the earlier ones. */
   onReadAhead?(): void
+  /** Whether all of the application's loops have exited, so that a later subscription supersedes this one. */
+  isLeft?(): boolean
   onRebalance?(): void
   onJoined?(generation: Generation): void
   /** The coordinator has confirmed a heartbeat. */

@@ -15,6 +15,8 @@ export interface CommitTarget extends TopicPartition {
 
 const SUPERSEDED_MESSAGE =
   'this loop was left, and a later subscription of the same consumer has its partitions now: to go on after a `break`, iterate over what the first `subscribe` returned'
+const READ_AHEAD_MESSAGE =
+  "a stream or wrapper reads ahead in this reader, so a commit would include messages that are still buffered. Use reader.pipeTo(sink) instead of pipeline(reader, sink) or Readable.from(reader). Or subscribe with commit: 'manual', and name each message once it is stored: reader.commit(message)"
 
 export class LoopWork implements GroupWork {
   readonly held = new AssignedPartitions(Infinity)
@@ -57,14 +59,12 @@ export class LoopWork implements GroupWork {
   }
 
   onReadAhead(): void {
+    if (this.member.options.subscription.commit === 'processed') throw new ConfigError(READ_AHEAD_MESSAGE)
     this.#isReadAhead = true
-    if (this.member.commitsAutomatically) this.#warnOfReadAhead()
   }
 
-  #warnOfReadAhead(): void {
-    const { cluster, group } = this.member.options
-    const message = `a stream or wrapper reads ahead in a reader of group ${group.group}, so commits include messages that are still buffered, and a failure skips them. Use reader.pipeTo(sink) instead of pipeline(reader, sink) or Readable.from(reader). Or subscribe with commit: 'manual', and call reader.commit(message) once the message is stored`
-    cluster.warnings.warn('read-ahead', message, { group: group.group })
+  isLeft(): boolean {
+    return this.#reader.inProgress.haveAllLoopsExited
   }
 
   busyMs(): number {
@@ -87,13 +87,14 @@ export class LoopWork implements GroupWork {
     const overlaps =
       ownTopics.some((topic) => later.includesTopic(topic)) ||
       later.options.subscription.topics.some((topic) => this.member.includesTopic(topic))
-    if (!overlaps || !this.#reader.inProgress.haveAllLoopsExited) return false
+    if (!overlaps || !this.isLeft()) return false
     this.#reader.fail(new MillraceError('SUPERSEDED', SUPERSEDED_MESSAGE))
     return true
   }
 
   /** @param upTo the position to commit, or null for all delivered messages */
   async commit(upTo: CommitTarget | null): Promise<void> {
+    if (upTo === null && this.#isReadAhead) throw new ConfigError(READ_AHEAD_MESSAGE)
     const lostCommitTarget = upTo === null ? this.#lostCommitTarget() : null
     if (lostCommitTarget === null) await this.#commit(upTo)
     else await Promise.all([this.#commit(lostCommitTarget), this.#commit(null)])
@@ -112,7 +113,7 @@ export class LoopWork implements GroupWork {
       throw new ConfigError(
         "offsets can't pass a message that another loop works on: use one loop, or consumer.transform",
       )
-    if (upTo === null && this.#isReadAhead) this.#warnOfReadAhead()
+    if (upTo === null && this.#isReadAhead) throw new ConfigError(READ_AHEAD_MESSAGE)
     member.reportProgress(upTo && [upTo])
     const target = upTo ?? this.#lostCommitTarget()
     const held = target && this.held.get(partitionName(target))
@@ -135,7 +136,6 @@ export class LoopWork implements GroupWork {
 
   #commit(upTo: CommitTarget | null): Promise<void> {
     if (upTo === null) {
-      if (this.#isReadAhead) this.#warnOfReadAhead()
       this.#reader.inProgress.confirmAll()
       return this.member.commit(null)
     }

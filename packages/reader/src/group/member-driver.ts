@@ -29,11 +29,12 @@ export interface CustomAssignors extends AssignorOffers {
   assign(input: AssignorInput): Promise<MemberAssignment[]>
 }
 
-/** Follows a member without changing what it does. */
+/** Follows a member, and can reject its topics. */
 export interface MemberObserver {
+  /** @throws to keep the member from joining */
   onJoin(member: MemberDriver): void
-  /** Called for each newly assigned partition. */
-  onTopic(topic: string): void
+  /** Called for each newly assigned partition. @returns an error that ends the reading, or null */
+  onTopic(topic: string): Error | null
   /** Called after each event, unless the member is waiting for its first assignment or is adding or releasing partitions. */
   onSteadyStep(nowMs: number): void
   onClose(): void
@@ -159,10 +160,6 @@ export class MemberDriver implements PartitionSource {
   }
 
   readonly onProgress: () => void = oncePerMicrotask(() => this.#dispatch({ kind: 'timer' }))
-
-  get commitsAutomatically(): boolean {
-    return this.options.subscription.commit === 'processed'
-  }
 
   onReadAhead(): void {
     this.#work.onReadAhead?.()
@@ -400,7 +397,8 @@ export class MemberDriver implements PartitionSource {
   }
 
   #addPartition({ partition, topicId, at, metadata }: Effect<'start'>): void {
-    this.options.observer?.onTopic(partition.topic)
+    const conflict = this.options.observer?.onTopic(partition.topic)
+    if (conflict) this.#reader.fail(conflict)
     const lost = new AbortController()
     const readsFromBeginning = this.#work.readsFromBeginning?.(partition.topic) === true
     const from = readsFromBeginning ? 'earliest' : parseGroupStart(this.options.subscribe)

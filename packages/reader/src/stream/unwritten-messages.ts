@@ -14,10 +14,10 @@ export interface UnwrittenRange {
 }
 
 export class UnwrittenMessages implements MessageHold {
-  readonly onStopped: (() => void) | undefined
+  readonly onStopped: () => void
   readonly #ranges = new Map<PartitionCursor, UnwrittenRange>()
 
-  constructor(onStopped?: () => void) {
+  constructor(onStopped: () => void) {
     this.onStopped = onStopped
   }
 

@@ -1,7 +1,7 @@
 /** A record on its way through the steps of a stage. */
 import { MESSAGE_MARK } from '@millrace/base'
 import { MillraceError, partitionName, SCHEMA_HEADERS } from '@millrace/client'
-import { originId } from '@millrace/handlers'
+import { messageId } from '@millrace/handlers'
 import type { AnyMessage } from '@millrace/handlers'
 import { NULL_HEADER } from '@millrace/reader'
 import type { MessageHeader } from '@millrace/reader'
@@ -17,11 +17,11 @@ export class Envelope implements StreamRecord<unknown, unknown> {
   readonly time: number
   /** The watermark of the record's source partition, minus the grace periods of the steps that it has passed. */
   readonly watermarkMs: number
-  /** Null if the id is the message's origin. */
+  /** Null if the path is the message's origin. */
   ownId: string | null = null
   /**
    * Names a sequence of results whose order matters, such as a key's updates. A sort keeps the order of its records that have the
-   * same time. Null if the id decides.
+   * same time. Null if the path decides.
    */
   series: string | null = null
   /** Whether this step or an earlier one has decoded the message's value. */
@@ -47,8 +47,20 @@ export class Envelope implements StreamRecord<unknown, unknown> {
     return value
   }
 
+  /** The id without a hash, for sorting and for the paths of results. It is cheap, but repeats in a recreated topic. */
+  get path(): string {
+    const { topic, partition, offset } = this.message
+    return this.ownId ?? `${topic}/${partition}/${offset}`
+  }
+
+  /** Hashes only what is the same whether or not a buffer or a repartition topic has held the record. */
   get id(): string {
-    return this.ownId ?? originId(this.message)
+    const { topic, partition, offset, raw } = this.message
+    // The result of a window, a join or a timer has no message of its own. Its path includes a time or a hash.
+    if (offset < 0) return this.path
+    const stored = { key: raw.key, value: this.isUnchanged ? raw.value : null }
+    const id = messageId({ topic, partition, offset, timestamp: this.time, raw: stored, headers: [] })
+    return id + (/#.*/.exec(this.path)?.[0] ?? '')
   }
 
   /** Whether the message's bytes still are the value. */

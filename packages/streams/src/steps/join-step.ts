@@ -98,12 +98,12 @@ export class JoinStep extends Step {
     key: string,
     stored: string | null,
     side: number,
-  ): MaybeAsync<Pick<Envelope, 'id' | 'series' | 'value'>> {
-    if (stored === null) return { id: '', series: null, value: null }
+  ): MaybeAsync<Pick<Envelope, 'path' | 'series' | 'value'>> {
+    if (stored === null) return { path: '', series: null, value: null }
     if (isSerializedRecord(stored)) return deserializeRecord(context, this, key, stored)
     const topic = this.#topics[side]!
     const what = `value of ${topic} that waits for a partner`
-    return { id: '', series: null, value: deserializeField(stored, context.task.serdesOf(topic).value, what) }
+    return { path: '', series: null, value: deserializeField(stored, context.task.serdesOf(topic).value, what) }
   }
 
   #emit(context: StepContext, key: string, pairs: readonly Pair[], watermarkMs: number): unknown {
@@ -115,8 +115,8 @@ export class JoinStep extends Step {
             const value = requireSync('combine', this.#combine(left.value, right.value))
             const result = new Envelope(message, key, timeMs, Math.max(watermarkMs, timeMs))
             if ((left.series ?? right.series) !== null)
-              result.series = `(${left.series ?? left.id}+${right.series ?? right.id})`
-            return this.forward(context, result.withValue(value, `(${left.id}+${right.id})`))
+              result.series = `(${left.series ?? left.path}+${right.series ?? right.path})`
+            return this.forward(context, result.withValue(value, `(${left.path}+${right.path})@${timeMs}`))
           }),
         ),
       ),

@@ -6,6 +6,7 @@
  */
 import { createHash } from 'node:crypto'
 import { ConfigError, MillraceError } from '@millrace/client'
+import { messageId } from '@millrace/handlers'
 import type { Attempt, Output, Store } from '@millrace/handlers'
 import type { StateTable } from '../core/state-table.ts'
 import { TRANSFORM_SHAPE } from '../core/stored-shape.ts'
@@ -102,9 +103,9 @@ export class KeyedStep extends Step {
   }
 
   /** Passes the values that a handler call has emitted to the next step. */
-  emit(context: StepContext, cause: Envelope, { id, emitted }: HandlerCall): unknown {
+  emit(context: StepContext, cause: Envelope, { emitted }: HandlerCall): unknown {
     return eachInOrder(emitted ?? [], (value, index) => {
-      const result = withResult(context, cause, value, `${id}#${index}`)
+      const result = withResult(context, cause, value, `${cause.path}#${index}`)
       if (cause.stateKey !== null) result.series = this.seriesOf(cause.stateKey)
       return this.forward(context, result)
     })
@@ -187,6 +188,10 @@ class KeyAttempt implements KeyState {
     return context.blame.moveTo(this.#blamedId!).then(() => this.#handle(record, item))
   }
 
+  get isTransform(): boolean {
+    return this.#step.name === ''
+  }
+
   #handle(record: Envelope, item: never): unknown {
     const [step, context] = [this.#step, this.#context]
     this.#nowMs = this.#watermarkMs
@@ -244,9 +249,11 @@ class KeyAttempt implements KeyState {
       const result = step.handlers.onTimer!({ key, name }, call)
       if (step.name === '') return result
       return andThen(result, () =>
-        andThen(keyMessage(context, step, stateKey), (message) =>
-          step.emit(context, new Envelope(message, stateKey, timeMs, timeMs), call),
-        ),
+        andThen(keyMessage(context, step, stateKey), (message) => {
+          const record = new Envelope(message, stateKey, timeMs, timeMs)
+          record.ownId = cause.id
+          return step.emit(context, record, call)
+        }),
       )
     }
     const { blame } = context
@@ -388,7 +395,8 @@ export class HandlerCall implements StateAttempt, ProcessContext<unknown> {
   }
 
   get id(): string {
-    return this.#cause.id
+    const cause = this.#cause
+    return cause instanceof Envelope && this.#keyAttempt.isTransform ? messageId(cause.message) : cause.id
   }
 
   get time(): number {

@@ -48,7 +48,7 @@ export class SortStep extends Step {
       return void this.store(
         context,
         record,
-        series === null ? record.id : `${series}@${task.nextSequence()}`,
+        series === null ? record.path : `${series}@${task.nextSequence()}`,
         time + 1,
       )
     requireValidValue(record)

@@ -25,7 +25,7 @@ export class MergeStep extends Step {
   onRecord(context: StepContext, record: Envelope, side: number): unknown {
     this.keyCheck?.onRecord(context, record, side)
     // No other step has this envelope, because each branch gets its own.
-    if (this.#mayShareIds) record.ownId = `${record.id}#${side}`
+    if (this.#mayShareIds) record.ownId = `${record.path}#${side}`
     return this.forward(context, record)
   }
 }
@@ -47,7 +47,7 @@ export class FunctionStep extends Step {
       if (this.name === 'map') return this.forward(context, withResult(context, record, result))
       if (!Array.isArray(result)) throw new TypeError('flatMap must return an array')
       return eachInOrder(result, (value, index) =>
-        this.forward(context, withResult(context, record, value, `${record.id}#${index}`)),
+        this.forward(context, withResult(context, record, value, `${record.path}#${index}`)),
       )
     })
   }

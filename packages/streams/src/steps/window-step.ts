@@ -149,7 +149,7 @@ export class WindowStep extends Step {
       eachInOrder(results!, ([result, window]) => {
         const lastMs = this.#windows instanceof SessionWindows ? result.end : result.end - 1
         const timeMs = window.latestMs ?? lastMs
-        const revision = cause?.id ?? window.revision ?? 0
+        const revision = cause?.path ?? window.revision ?? 0
         const id =
           this.name &&
           `${this.name}@${result.start}/${result.end}/${toIdPart(key)}${revision === 0 ? '' : `@${revision}`}`
