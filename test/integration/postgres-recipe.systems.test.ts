@@ -15,7 +15,7 @@ import { findPostgres, startPostgres } from '../rig/postgres.ts'
 import type { Postgres } from '../rig/postgres.ts'
 import { WAIT_MS } from '../rig/time-limits.ts'
 
-const [SCHEMA, WORKER, ORIGIN_KEY] = Array.from(
+const [SCHEMA, WORKER, ID_KEY] = Array.from(
   readFileSync(join(root, 'docs/build/postgres.md'), 'utf8').matchAll(/^```(?:sql|js)\n(.*?)\n```$/gms),
   ([, code]) => code!,
 ) as [string, string, string]
@@ -149,8 +149,8 @@ describe.skipIf(programs === null)('docs/build/postgres.md', () => {
     expect(await balancesAfter({ worker: WORKER, ...faults, resent: ORDERS.slice(0, 10) })).toEqual(EXACT)
   })
 
-  it('with the origin as the key, balances are exact despite lost answers and a kill', async () => {
-    const worker = replaced(WORKER, 'const key = `charge:${order.id}`', ORIGIN_KEY)
+  it("with the attempt's id as the key, balances are exact despite lost answers and a kill", async () => {
+    const worker = replaced(WORKER, 'const key = `charge:${order.id}`', ID_KEY)
     expect(await balancesAfter({ worker, ...faults })).toEqual(EXACT)
   })
 

@@ -54,6 +54,7 @@ export class MemberWatch implements MemberObserver {
    */
   onJoin(member: MemberDriver | null): void {
     this.#member = member
+    this.#topics.clear()
     const named = this.#options.route?.topics ?? member!.options.subscription.topics
     for (const topic of [...named, ...[...this.#watches].flatMap((other) => [...other.#topics])]) {
       const conflict = this.onTopic(topic)

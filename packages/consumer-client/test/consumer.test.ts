@@ -59,8 +59,8 @@ it('each method warns of an option that it ignores, and of no other', () =>
     client.subscribe('flights', { signal, typo: 1 })
     client.deadLetters({ group: 'audit', typo: 1 })
     client.run('flights', handler, { signal, ...batches, ...output, retry: { attempts: 1, typo: 1 } })
-    client.runBatches('flights', handler, { ...batches, ...output })
-    client.transform('flights', handler, { ...batches, ...output })
+    client.runBatches('trips', handler, { ...batches, ...output })
+    client.transform('cars', handler, { ...batches, ...output })
     expectWarnings(
       ...['read', 'assign', 'table', 'subscribe', 'deadLetters'].map((name) => `${name} has no option typo`),
       'run has no option batchSize',

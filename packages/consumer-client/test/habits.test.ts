@@ -206,14 +206,33 @@ describe('a second handler for a topic', () => {
     'work work',
     'subscribe run',
     'subscribe subscribe',
-  ])('warns on one consumer: %s', (pair) =>
+  ])('fails on one consumer: %s', (pair) =>
     inSimulation(async ({ consumer, warnings }) => {
       const [client, [first, second]] = [consumer(), pair.split(' ')]
       await starts[first](client, bill)
-      await starts[second](client, ship)
-      expect(warnings).toEqual(only(/reads orders twice.*a group of its own/))
+      await expect((async () => starts[second](client, ship))()).rejects.toThrow(/reads orders twice.*a group of its own/)
+      expect(warnings).toEqual([])
     }),
   )
+
+  it('fails when a topic appears that two patterns match, before either handler has got a part of it', () =>
+    inSimulation(async ({ sim, producer, consumer }) => {
+      const [client, seen] = [consumer(), []]
+      const runs = [/^ref/, /nds$/].map((pattern) => client.run(pattern, () => void seen.push(pattern)))
+      const failure = Promise.race(runs.map(({ done }) => done.catch(String)))
+      await Promise.all(runs.map(({ ready }) => ready))
+      await sim.createTopic('refunds')
+      await producer.send('refunds', { value: 'a' })
+      expect([await failure, seen]).toEqual([expect.stringContaining('reads refunds twice'), []])
+    }))
+
+  it('may follow a loop that was left, and may be the same function', () =>
+    inSimulation(async ({ send, consumer }) => {
+      await send(1)
+      const client = consumer()
+      for await (const _ of client.subscribe(orders)) break
+      await expect(Promise.all([starts.run(client, bill), starts.run(client, bill)])).resolves.toHaveLength(2)
+    }))
 
   sampledTests(1, ['run', 'work'])('warns on two consumers with %s only if their code differs', (method) =>
     inSimulation(async ({ consumer, warnings }) => {

@@ -10,6 +10,7 @@ const HOUR_MS = 3_600_000
 const RETRIES = jobRetryTopic('billing', 'orders')
 const NONE = { waiting: 0, active: 0, delayed: 0, failed: 0 }
 
+const idAt = (position: string) => expect.stringMatching(new RegExp(`^${position}/\\w{32}$`))
 const never = ({ signal }) =>
   new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)))
 const valuesOf = async (jobs, state, limit?) => (await jobs.list({ state, limit })).map(({ value }) => value)
@@ -73,7 +74,7 @@ describe('a queue whose group has never run', () => {
       expect(() => bad.value).toThrow('value of orders-0 at offset 0')
       expect(String(bad.raw.value)).toBe('{')
       expect(JSON.parse(JSON.stringify([bad, good]))).toMatchObject([
-        { id: 'orders/0/0' },
+        { id: idAt('orders/0/0') },
         { value: { a: 1 } },
       ])
     }))
@@ -157,15 +158,18 @@ describe('a queue with workers', () => {
       await rig.producer.send(orders, { key: 'k', value: 'tea', headers: { trace: 'a' } })
       const consumer = rig.consumer()
       const release = Promise.withResolvers()
-      const handler = (_, { number }) =>
-        number === 1 ? Promise.reject(new RangeError('no')) : release.promise
+      const ids = new Set()
+      const handler = (_, { number, id }) => {
+        ids.add(id)
+        return number === 1 ? Promise.reject(new RangeError('no')) : release.promise
+      }
       consumer.work(orders, handler, { retry: { attempts: 2, backoffMs: HOUR_MS } })
       const jobs = consumer.jobs(orders)
       const expectState = async (state: string) => {
         await rig.sim.sleep(8000)
         const headers = [{ key: 'trace', value: Buffer.from('a') }]
         const job = {
-          id: 'orders/0/0',
+          id: [...ids].join(),
           state,
           value: 'tea',
           headers,
@@ -175,6 +179,7 @@ describe('a queue with workers', () => {
         expect(await jobs.counts()).toEqual({ ...NONE, [state]: 1 })
         expect(await jobs.list({ state })).toMatchObject([job])
         expect(await jobs.get(job.id)).toMatchObject(job)
+        expect(await jobs.get(`orders/0/0/${'0'.repeat(32)}`)).toBeNull()
       }
       await expectState('delayed')
       await jobs.pause()
@@ -207,14 +212,15 @@ describe('a queue with workers', () => {
         lastError: { name: 'RangeError', message: 'no' },
       }
       const [due, stored, later] = [
-        { ...retried, id: 'orders/0/5', state: 'waiting', value: 'due', schedule: null },
-        { ...retried, id: 'orders/0/6', state: 'delayed', value: 'stored', schedule: { topic: RETRIES } },
+        { ...retried, id: idAt('orders/0/5'), state: 'waiting', value: 'due', schedule: null },
+        { ...retried, id: idAt('orders/0/6'), state: 'delayed', value: 'stored', schedule: { topic: RETRIES } },
         { id: 'trial', state: 'delayed', value: 'later', dueAt: expect.closeTo(dueAt, -3), lastError: null },
       ]
       expect(await jobs.list({ state: 'waiting' })).toMatchObject([due])
       expect(await jobs.list({ state: 'delayed' })).toMatchObject([stored, later])
       expect(await valuesOf(jobs, 'delayed', 1)).toEqual(['stored'])
       expect(await jobs.get('orders/0/60')).toBeNull()
-      for (const job of [due, stored, later]) expect(await jobs.get(job.id)).toMatchObject(job)
+      for (const [id, job] of Object.entries({ 'orders/0/5': due, 'orders/0/6': stored, trial: later }))
+        expect(await jobs.get(id)).toMatchObject(job)
     }))
 })

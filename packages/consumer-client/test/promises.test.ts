@@ -71,24 +71,37 @@ describe('C1: nothing is skipped in silence', () => {
     expect(rig.committed()).toBe(3)
   })
 
-  it.each([
-    [undefined, '4', 1],
-    ['done', '4', 0],
-    ['again', '3', 0],
-  ] as const)('by a loop that was left, under unfinished: %s', async (unfinished, next, warningCount) => {
-    const { cluster, consumer, warnings } = await started()
-    const reader = consumer.subscribe('flights', { unfinished })
-    const left = reader.messages()
-    await cluster.until(take(left, 4))
-    await left.return!()
-    expect(await cluster.until(take(reader.messages(), 1))).toEqual([next])
-    expect(warnings).toEqual(Array(warningCount).fill(expect.stringContaining('offset 3 of flights-0')))
+  describe.each(['read', 'assign', 'subscribe'])('by a loop over %s that was left', (way) => {
+    async function leave(unfinished) {
+      const { cluster, consumer } = await started()
+      const topics = way === 'assign' ? [{ ...first, from: 'earliest' }] : 'flights'
+      const reader = consumer[way](topics, { ...(way === 'read' && { from: 'earliest' }), unfinished })
+      const left = reader.messages()
+      await cluster.until(take(left, 4))
+      await left.return!()
+      return { cluster, reader, next: () => cluster.until(take(reader.messages(), 1)) }
+    }
+
+    it.each([
+      ['done', '4'],
+      ['again', '3'],
+    ])('under unfinished: %s', async (unfinished, value) => {
+      expect(await (await leave(unfinished)).next()).toEqual([value])
+    })
+
+    it('by default', async () => {
+      const { cluster, reader, next } = await leave(undefined)
+      for (const _ of [1, 2]) await expect(next()).rejects.toThrow(/offset 3 of flights-0.*unfinished: 'again'/)
+      if (way !== 'subscribe')
+        for (const get of [() => reader.positions, () => reader.position(0)]) expect(get).toThrow('offset 3')
+      await cluster.until(reader.close())
+      expect(await next()).toEqual([])
+    })
   })
 
   it.each(['read', 'subscribe'])('in the unread rest of a batch that %s gave', async (way) => {
     const { cluster, consumer } = await started()
-    const reader =
-      way === 'read' ? consumer.read('flights', { from: 'earliest' }) : consumer.subscribe('flights')
+    const reader = consumer[way]('flights', { from: 'earliest', unfinished: 'done' })
     const batches = reader.batches()
     for (const { offset } of (await cluster.until(batches.next())).value) if (offset === 3) break
     await batches.return!()

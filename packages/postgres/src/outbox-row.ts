@@ -44,7 +44,7 @@ export function outboxIdOf(message: {
   const id = [...message.headers].findLast(({ key }) => key === ID_HEADER)?.value
   if (id) return Buffer.from(id).toString()
   throw new ConfigError(
-    `the message has no header ${ID_HEADER}, because it does not come from outbox.send: take its idempotency key from its value or origin`,
+    `the message has no header ${ID_HEADER}, because it does not come from outbox.send: take its idempotency key from its value, or use attempt.id`,
   )
 }
 

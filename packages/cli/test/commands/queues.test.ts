@@ -146,11 +146,11 @@ test("a queue's jobs can be listed and paused, and its retry topics are no queue
   await producer.schedule(retries, { value: 'stored', headers }, { delayMs: HOUR_MS })
   const waiting = (await cli('queue', 'jobs', 'printer', 'prints')).stdout
   expect(waiting).toMatch(
-    /^prints\/0\/1 +waiting .* first.*\nprints\/0\/2 .*\nprints\/0\/0 +waiting +\S+ +2 .* due +Error: jam/m,
+    /^prints\/0\/1\/\w+ +waiting .* first.*\nprints\/0\/2\/.*\nprints\/0\/0\/\w+ +waiting +\S+ +2 .* due +Error: jam/m,
   )
   expect(waiting).not.toContain('\u001b')
   expect(await json('queue', 'jobs', 'printer', 'prints', '--state', 'delayed')).toMatchObject({
-    id: 'prints/0/0',
+    id: expect.stringMatching(/^prints\/0\/0\/\w{32}$/),
     value: 'stored',
     schedule: { topic: retries },
   })

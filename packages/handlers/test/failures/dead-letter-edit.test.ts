@@ -12,13 +12,14 @@ test('only the group gets the edit, with the origin and the bytes of the other f
   await rig.redrive({
     edit: ({ offset }) => (offset === 0 ? { value: 'né' } : { key: null, headers: forged }),
   })
+  const id = { key: 'millrace.id', value: expect.any(Buffer) }
   expect(
     rig
       .stored('retry.billing.0')
       .map(({ key, value, headers: all }) => ({ key, value, ...readFailure(all) })),
   ).toEqual([
-    { key: BYTES, value: Buffer.from('né'), headers, failure: FAILURE },
-    { key: null, value: Buffer.from('old'), headers: forged, failure: FAILURE },
+    { key: BYTES, value: Buffer.from('né'), headers: [...headers, id], failure: FAILURE },
+    { key: null, value: Buffer.from('old'), headers: [...forged, id], failure: FAILURE },
   ])
   expect([rig.values('orders'), rig.values('dlq.billing'), await rig.list()]).toEqual([
     [],

@@ -224,16 +224,11 @@ it("a transform's dead letter is written only inside its transaction", () =>
     expectWarnings('is a dead letter')
   }))
 
-it.each([
-  ['run', 0],
-  ['transform', 1],
-])('with read_uncommitted, a %s fetches at isolation level %i', (method, isolationLevel) =>
-  transforming(async ({ consumer, cluster, advance, warnings }) => {
-    consumer({ isolationLevel: 'read_uncommitted' })[method]('flights', copy)
+it('with read_uncommitted, a run fetches at that level, and a transform is rejected', () =>
+  transforming(async ({ consumer, cluster, advance }) => {
+    const client = consumer({ isolationLevel: 'read_uncommitted' })
+    expect(() => client.transform('flights', copy)).toThrow('reads only committed records')
+    client.run('flights', copy)
     await advance(50)
-    expect([cluster.requests('Fetch'), warnings.splice(0).length]).toMatchObject([
-      [{ isolationLevel }],
-      isolationLevel,
-    ])
-  }),
-)
+    expect(cluster.requests('Fetch')).toMatchObject([{ isolationLevel: 0 }])
+  }))

@@ -6,18 +6,14 @@ import { FIRST, looping, SECOND, values, watched } from '../watched-rig.ts'
 const MANUAL = { commit: 'manual' }
 const failAt = (bad) => (message) => (message.offset === bad ? Promise.reject(new Error('no')) : undefined)
 
-it.each([
-  [undefined, 2],
-  ['again', 3],
-])('with unfinished: %s, a message that ends each loop goes to %i of three', (unfinished, count) =>
-  watched(async ({ consumer, put, advance, expectWarnings }) => {
+it.each([undefined, 'done', 'again'])('with unfinished: %s, no running loop skips a message that ends each loop', (unfinished) =>
+  watched(async ({ consumer, put, advance }) => {
     const reader = consumer().subscribe('flights', { unfinished })
     const loops = [0, 1, 2].map(() => looping(reader, failAt(0)))
     await advance(100)
     put(values(1))
     await advance(100)
-    expect(loops.filter((seen) => seen.includes('no'))).toHaveLength(count)
-    if (unfinished === undefined) expectWarnings('left at offset 0 of flights-0')
+    expect(loops).toEqual(Array(3).fill([0, 'no']))
   }),
 )
 
@@ -217,7 +213,7 @@ it('after an outage has ended a loop, the reader connects and reads again', () =
     warnings.length = 0
   }))
 
-it('a message that a loop has left causes no warning if a seek follows', () =>
+it('a new loop needs no `unfinished` after a seek', () =>
   watched(async ({ consumer, put, advance }) => {
     put(values(3))
     const reader = consumer().subscribe('flights')

@@ -160,12 +160,10 @@ async function* passOn<Item>(items: AsyncIterable<Item>) {
 
 describe('code that reads ahead', () => {
   type Way = (reader: Flights, sink: Writable) => Promise<unknown>
-  const direct: Record<string, Way> = {
+  const ways: Record<string, Way> = {
     'Readable.from': (reader, sink) => pipeline(Readable.from(reader), sink),
     pipeline: (reader, sink) => pipeline(reader, sink),
     batches: (reader, sink) => pipeline(Readable.from(reader.batches()), sink),
-  }
-  const wrapped: Record<string, Way> = {
     generator: (reader, sink) => pipeline(reader, passOn, passOn, sink),
     'Readable.from a generator': (reader, sink) => pipeline(Readable.from(passOn(reader)), sink),
     compose: (reader, sink) => pipeline(compose(reader, passOn), sink),
@@ -179,7 +177,7 @@ describe('code that reads ahead', () => {
       const messages = reader.messages()
       const source = new Readable({
         objectMode: true,
-        read: () => void messages.next().then(({ value }) => source.push(value)),
+        read: () => void messages.next().then(({ value }) => source.push(value), (error) => source.destroy(error)),
       })
       return pipeline(source, sink)
     },
@@ -189,33 +187,23 @@ describe('code that reads ahead', () => {
     },
   }
 
-  it.each(Object.entries({ ...direct, ...wrapped }))('gets a warning: %s', async (_name, way) => {
-    const { cluster, reader, warnings, sink } = await started()
-    way(reader, sink(3)).catch(() => undefined)
-    await cluster.advance(1000)
-    expect(warnings).toEqual([expect.stringContaining('reader.pipeTo(sink)')])
+  it.each(Object.entries(ways))('fails before anything is committed: %s', async (_name, way) => {
+    const { rig, cluster, reader, sink } = await started()
+    await expect(cluster.until(way(reader, sink()))).rejects.toThrow('reader.pipeTo(sink)')
+    await cluster.until(reader.close())
+    expect(rig.committed() ?? 0).toBe(0)
   })
 
-  it.each(Object.entries(direct))(
-    'commits no unwritten message if the sink fails: %s',
-    async (_name, way) => {
-      const { rig, cluster, reader, sink } = await started()
-      fill(rig.cluster, 300)
-      await expect(cluster.until(way(reader, sink(3)))).rejects.toThrow('disk full')
-      await cluster.advance(100)
-      await cluster.until(reader.close())
-      expect(rig.committed()).toBeLessThanOrEqual(3)
-    },
-  )
-
-  it('gets no warning with manual commits, until it commits without naming a message', async () => {
-    const { cluster, reader, warnings, sink, written } = await started({ commit: 'manual' })
+  it('works with manual commits that name their message', async () => {
+    const { rig, cluster, reader, sink, written } = await started({ commit: 'manual' })
     void pipeline(reader, sink())
     await cluster.advance(1000)
     await cluster.until(reader.commit(written.at(-1) as Message<Raw, Raw>))
-    expect(warnings).toEqual([])
-    await cluster.until(reader.commit())
-    expect(warnings).toHaveLength(1)
+    const stored = rig.committed()
+    expect(stored).toBeGreaterThan(0)
+    await expect(reader.commit()).rejects.toThrow('reader.commit(message)')
+    expect(() => reader.offsets()).toThrow('reader.commit(message)')
+    expect(rig.committed()).toBe(stored)
   })
 
   it('is not suspected of a loop that ends a pipeline, or that starts in the event of a stream', async () => {

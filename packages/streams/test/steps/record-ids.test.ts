@@ -98,3 +98,19 @@ it('a wall-clock timer has the same id when a replay sets it to another time', (
     start(pipeline, {}, consumer({ group: 'replay' }))
     expect(await values(2)).toEqual([first, first])
   }))
+
+it('no call has the id of a call for other records at the same offsets', async () => {
+  const ids = []
+  for (const timeMs of [1, 2])
+    await withPipeline(async ({ sim, put, start }) => {
+      const note = ({ id }) => ids.push(id)
+      const count = ids.length
+      await put(at(timeMs))
+      const copies = source()
+        .filter(note)
+        .flatMap(() => [1, 2])
+      start(copies.keyBy('k', ({ key }) => key).filter(note).to(results))
+      await sim.waitFor(() => ids.length === count + 3)
+    })
+  expect(new Set(ids).size).toBe(6)
+})

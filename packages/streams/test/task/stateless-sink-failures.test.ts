@@ -155,13 +155,12 @@ volumeTest('does not blame a member for a rebalance that waited for its coordina
 sampledTests(1, [
   ['sync', ({ value }) => ({ value })],
   ['async', async ({ value }) => [{ value }]],
-])('warns once of returned records (%s), and of read_uncommitted', (_, handler) =>
+])('warns once of returned records (%s)', (_, handler) =>
   withInvoices(async ({ sim, send, consumer, warnings }) => {
     await send(3)
-    const run = consumer({ isolationLevel: 'read_uncommitted' }).transform(orders, handler)
+    const run = consumer().transform(orders, handler)
     await sim.waitFor(() => run.status().handled === 3)
     expect(warnings).toEqual([
-      expect.stringContaining('read_uncommitted'),
       expect.stringContaining('output.send'),
     ])
   }),

@@ -162,7 +162,7 @@ it('reads only committed input, and goes on after an operator has fenced it', ()
         tx.send(orders, { key: 'k', value: '99' }).then(() => Promise.reject(new Error('no'))),
       ),
     )
-    const run = consumer({ isolationLevel: 'read_uncommitted' }).transform(orders, copy)
+    const run = consumer().transform(orders, copy)
     await expectExact(3)
     await sim.waitFor(() => run.status().lag === 0)
     const ids = (await admin.listTransactions()).map(({ transactionalId }) => transactionalId)
