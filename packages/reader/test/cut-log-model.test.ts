@@ -91,7 +91,7 @@ async function run(seed: number): Promise<void> {
   }
   const { cluster, consumer } = await readerRig(options, { partitions: PARTITIONS, brokers: BROKERS })
   cluster.nativeWire = rng.below(2) * NATIVE_WIRE_VERSION
-  const reader = consumer.read('flights', { from: 'earliest' })
+  const reader = consumer.read('flights', { from: 'earliest', unfinished: 'done' })
   const application = new Application(reader, rng)
   let written = 0
   const append = (): void => {

@@ -426,7 +426,7 @@ describe('iteration', () => {
   it('goes on where the last loop was left, inside a batch too', async () => {
     const { cluster, consumer } = await readerRig()
     fill(cluster, 25)
-    const reader = consumer.read('flights', { from: 'earliest', until: 'end' })
+    const reader = consumer.read('flights', { from: 'earliest', until: 'end', unfinished: 'done' })
     const some = async (): Promise<string[]> => {
       const values: string[] = []
       for await (const { value } of reader) {
@@ -471,7 +471,7 @@ describe('iteration', () => {
     const { cluster, consumer } = await readerRig()
     fill(cluster, 20)
     const { signal } = new AbortController()
-    const left = consumer.read('flights', { from: 'earliest', signal })
+    const left = consumer.read('flights', { from: 'earliest', signal, unfinished: 'done' })
     for (let round = 0; round < 5; round++) {
       const reader = consumer.read('flights', { from: 'earliest', until: 'end', signal })
       expect(await cluster.until(all(reader))).toEqual(numbers(0, 20))

@@ -13,7 +13,8 @@ export const time = ({ value }) => value.at ?? value
 export const source = (input = events) => stream(input, { time }).filter(({ key }) => key !== CLOCK)
 /** Records of the key `a`. */
 export const at = (...values) => values.map((value) => ['a', value])
-export const describeRecord = (record) => [record.value, record.time, record.id]
+export const withoutHash = (id) => id.replace(/\/\w{32}/, '')
+export const describeRecord = (record) => [record.value, record.time, withoutHash(record.id)]
 export const passOn = { onRecord: ({ value }, { emit }) => emit(value) }
 
 /** Lists the values of each window. */
@@ -70,7 +71,7 @@ export function withPipeline(test, { partitions = 1, pricePartitions = partition
             key: String(message.key),
             value: String(message.value),
             time: Number(message.header('millrace.time')),
-            ...JSON.parse(message.header('millrace.late')),
+            ...JSON.parse(withoutHash(message.header('millrace.late'))),
           }))
         },
       })

@@ -6,7 +6,7 @@
  * `unfinishedOffset` covers all four.
  */
 import type { ClientEnv, TimerId } from '@millrace/base'
-import { partitionName } from '@millrace/client'
+import { ConfigError, partitionName } from '@millrace/client'
 import type { SchemaWait } from '@millrace/client'
 import {
   CrashGuard,
@@ -358,7 +358,8 @@ export class PartitionFeed<Item extends MessageJob = MessageJob>
     try {
       if (kind.problem === null) key = orderKey(kind.route.settings.order, message)
     } catch (error) {
-      kind = { ...kind, problem: { error, mayBeSkipped: true } }
+      // A mistake in the function would otherwise skip every message.
+      kind = { ...kind, problem: { error, mayBeSkipped: !(error instanceof ConfigError) } }
     }
     const job = this.jobs.create(offset, key, this.messageBytes, kind, message)
     job.feed = this

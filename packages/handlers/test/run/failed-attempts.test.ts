@@ -56,14 +56,20 @@ it.each([
   }),
 )
 
-it('an object from an `order` function fails its message without an attempt, and null is no order', () =>
-  watched(async ({ consumer, put, advance, sleep, expectWarnings }) => {
-    put(values(3))
-    const order = ({ offset }) => (offset === 0 ? {} : null)
-    const run = consumer().run('flights', () => sleep(100), { concurrency: 4, order, onFailure: 'skip' })
+it.each([{}, undefined])('%o from an `order` function stops a run that would skip the message', (key) =>
+  watched(async ({ consumer, put, until }) => {
+    put(values(1))
+    const run = consumer().run('flights', () => expect.unreachable(), { order: () => key, onFailure: 'skip' })
+    await expect(until(run.done)).rejects.toThrow('the function in order has returned')
+  }),
+)
+
+it('null from an `order` function is no order', () =>
+  watched(async ({ consumer, put, advance, sleep }) => {
+    put(values(2))
+    const run = consumer().run('flights', () => sleep(100), { concurrency: 4, order: () => null })
     await advance(90)
-    expect(run.status()).toMatchObject({ running: 2, failed: 1, skipped: 1 })
-    expectWarnings('offset 0 of flights-0 is skipped.*has returned an object')
+    expect(run.status()).toMatchObject({ running: 2 })
   }))
 
 it("an attempt's time limit ends with the attempt, and shows in a signal that is asked for late", () =>

@@ -100,7 +100,7 @@ describe('what a loop failed at', () => {
     const rig = await GroupRig.start()
     fill(rig.cluster, 10)
     const consumer = rig.consumer()
-    const reader = consumer.subscribe('flights')
+    const reader = consumer.subscribe('flights', { unfinished: 'done' })
     const failing = reader.messages()
     await rig.cluster.until(take(failing, 4))
     await failing.return!()

@@ -18,9 +18,9 @@ it('a pair has the later time and both ids, and an unmatched left record its own
     await advance()
     start(joined({ kind: 'left' }).map(describeRecord).to(results))
     expect(await values(3)).toEqual([
-      ['10 and -5', 10, '(orders/0/0+prices/0/0)'],
-      ['10 and -20', 20, '(orders/0/0+prices/0/1)'],
-      ['50 and null', 50, '(orders/0/1+)'],
+      ['10 and -5', 10, '(orders/0/0+prices/0/0)@10'],
+      ['10 and -20', 20, '(orders/0/0+prices/0/1)@20'],
+      ['50 and null', 50, '(orders/0/1+)@50'],
     ])
   }))
 

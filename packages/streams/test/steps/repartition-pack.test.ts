@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { range } from '../../../handlers/test/run/run-rig.ts'
-import { at, failingAt, passOn, source, withPipeline } from '../pipeline-rig.ts'
+import { at, failingAt, passOn, source, withPipeline, withoutHash } from '../pipeline-rig.ts'
 import { events, results } from '../state-rig.ts'
 
 const REPARTITION = 'store.billing._by-k'
@@ -48,7 +48,7 @@ it('keeps keys, values, headers and order, also among records that are too large
     )
     await advance()
     const key = 'a long key with ü, a colon: and more'
-    const describe = ({ key: given, value, header, id }) => [given, value.text, header('trace'), id]
+    const describe = ({ key: given, value, header, id }) => [given, value.text, header('trace'), withoutHash(id)]
     start(
       source()
         .keyBy('k', () => key)

@@ -86,7 +86,7 @@ it('headers survive buffers and changes of key, but not a window', () =>
 
 it('a record is logged and serialized with its public fields', () =>
   withPipeline(async ({ put, start, values }) => {
-    const fields = { key: 'a', value: 1, time: 1, id: 'orders/0/0' }
+    const fields = { key: 'a', value: 1, time: 1, id: 'orders/0/0/723a9113fc27d17dffb4d457f2a7b629' }
     await put(at(1))
     start(
       source()

@@ -3,7 +3,7 @@ import { parseCommitMetadata } from '@millrace/protocol'
 import { expect, it } from 'vitest'
 import { sampledTests } from '../../../../test/rig/volume.ts'
 import { range } from '../../../handlers/test/run/run-rig.ts'
-import { at, LATE_TOPIC, listing, prices, source, time, withPipeline } from '../pipeline-rig.ts'
+import { at, LATE_TOPIC, listing, prices, source, time, withPipeline, withoutHash } from '../pipeline-rig.ts'
 import { events, results } from '../state-rig.ts'
 
 const REDRIVE_TOPIC = 'store.billing._redrive'
@@ -32,7 +32,7 @@ it('takes a record through its step and the later ones exactly once, with the ne
           .map(({ key, value, id, time: timeMs, header }) => [
             key,
             value,
-            id,
+            withoutHash(id),
             timeMs,
             header('own'),
             header('millrace.late') ?? null,

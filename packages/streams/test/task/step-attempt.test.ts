@@ -1,7 +1,7 @@
 import { stream, topic, json } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
 import { sampledTests } from '../../../../test/rig/volume.ts'
-import { at, failingAt, LATE_TOPIC, listing, prices, source, time, withPipeline } from '../pipeline-rig.ts'
+import { at, failingAt, LATE_TOPIC, listing, prices, source, time, withPipeline, withoutHash } from '../pipeline-rig.ts'
 import { events, results } from '../state-rig.ts'
 
 const FUTURE_MS = 4e12
@@ -44,7 +44,7 @@ it('calls onLate instead, and writes its output once', () =>
   withUncountable(async ({ sim, admin, start, values, warnings }) => {
     const onLate = async (record, output, { id, number }) => {
       await sim.sleep(1)
-      output.send(results, { key: record.key, value: { ...record, id, header: undefined } })
+      output.send(results, { key: record.key, value: { ...record, id: withoutHash(id), header: undefined } })
       if (number === 1) throw new Error('try again')
     }
     const run = start(billing, { onLate, retry: { backoffMs: 1 } })
