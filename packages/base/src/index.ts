@@ -18,6 +18,7 @@ export { isSameNumber, parseExactJson, stringifyExactJson, unsafeIntegerOf } fro
 export { expiryMs, settledMs } from './expiry-time.ts'
 export { byteLength, type Chunk, FileRange } from './file-range.ts'
 export { isObject } from './is-object.ts'
+export { READ_AHEAD_FRAME, readingAhead } from './read-ahead.ts'
 export { COMPLETE_RUN_OPTIONS, FAILURE_KIND, type FailureKind } from './handler-hooks.ts'
 export { type JsonPath, readJson, setOwnValue } from './json-reader.ts'
 export { isOfKind, KIND } from './kind.ts'

@@ -159,7 +159,9 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
       const origin = this.#parseId(id)
       const sent = origin === null ? null : await this.#findSent(records, id, origin, signal)
       const mayBeScheduled = sent === null && Buffer.byteLength(id) <= SCHEDULE_ID_BYTES_MAX
-      const [job = sent] = mayBeScheduled ? await this.#listScheduled(this.topic, { id, limit: 1, signal }) : []
+      const [job = sent] = mayBeScheduled
+        ? await this.#listScheduled(this.topic, { id, limit: 1, signal })
+        : []
       return job && (await decodeJob(this.#host.cluster, this.#serdes, job, signal))
     })
   }
@@ -316,7 +318,8 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
   }
 
   #parseId(id: string): Origin | null {
-    const [, topic, partition, offset] = /^([^/]+)\/(0|[1-9]\d{0,8})\/(0|[1-9]\d{0,14})(?:\/\w+)?$/.exec(id) ?? []
+    const [, topic, partition, offset] =
+      /^([^/]+)\/(0|[1-9]\d{0,8})\/(0|[1-9]\d{0,14})(?:\/\w+)?$/.exec(id) ?? []
     return topic === this.topic ? { topic, partition: Number(partition), offset: Number(offset) } : null
   }
 
@@ -335,7 +338,9 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
     const searches = [
       () => this.#findFirstDelivery(records, origin),
       () => this.#findDueRetry(records, id),
-      async () => (await this.#listScheduled(this.#retryTopic, { idPrefix, signal })).find((job) => hasId(job, id)) ?? null,
+      async () =>
+        (await this.#listScheduled(this.#retryTopic, { idPrefix, signal })).find((job) => hasId(job, id)) ??
+        null,
       () => this.#findInDelayTopics(id, signal),
       () => this.#findDueRetry(records, id),
       () => this.#findDeadLetter(id, signal),
@@ -422,7 +427,12 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
     const origin = failure?.origin ?? null
     const record = { raw: { key, value }, headers, timestamp: failure?.timestamp ?? dueAt }
     return {
-      ...{ id: origin === null ? id : messageId({ ...origin, ...record }), state: 'delayed', origin, failure },
+      ...{
+        id: origin === null ? id : messageId({ ...origin, ...record }),
+        state: 'delayed',
+        origin,
+        failure,
+      },
       ...record,
       dueAt,
       schedule: { topic, id, isRecurring: cron !== null || everyMs !== null },

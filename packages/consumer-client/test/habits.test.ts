@@ -210,7 +210,9 @@ describe('a second handler for a topic', () => {
     inSimulation(async ({ consumer, warnings }) => {
       const [client, [first, second]] = [consumer(), pair.split(' ')]
       await starts[first](client, bill)
-      await expect((async () => starts[second](client, ship))()).rejects.toThrow(/reads orders twice.*a group of its own/)
+      await expect((async () => starts[second](client, ship))()).rejects.toThrow(
+        /reads orders twice.*a group of its own/,
+      )
       expect(warnings).toEqual([])
     }),
   )
@@ -256,6 +258,15 @@ describe('a second handler for a topic', () => {
       expect(warnings).toEqual([])
     }))
 })
+
+it('sendMany is rejected as the consumer of a subscription, because a commit would pass unsent messages', () =>
+  inSimulation(async ({ send, producer, consumer }) => {
+    await send(1)
+    async function* copies() {
+      for await (const { raw } of consumer().subscribe(orders)) yield raw
+    }
+    await expect(producer.sendMany('copies', copies())).rejects.toThrow('reads ahead')
+  }))
 
 describe('capacity that is never used', () => {
   it.each([

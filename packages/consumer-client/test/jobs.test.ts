@@ -213,7 +213,13 @@ describe('a queue with workers', () => {
       }
       const [due, stored, later] = [
         { ...retried, id: idAt('orders/0/5'), state: 'waiting', value: 'due', schedule: null },
-        { ...retried, id: idAt('orders/0/6'), state: 'delayed', value: 'stored', schedule: { topic: RETRIES } },
+        {
+          ...retried,
+          id: idAt('orders/0/6'),
+          state: 'delayed',
+          value: 'stored',
+          schedule: { topic: RETRIES },
+        },
         { id: 'trial', state: 'delayed', value: 'later', dueAt: expect.closeTo(dueAt, -3), lastError: null },
       ]
       expect(await jobs.list({ state: 'waiting' })).toMatchObject([due])

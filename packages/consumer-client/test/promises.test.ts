@@ -91,7 +91,8 @@ describe('C1: nothing is skipped in silence', () => {
 
     it('by default', async () => {
       const { cluster, reader, next } = await leave(undefined)
-      for (const _ of [1, 2]) await expect(next()).rejects.toThrow(/offset 3 of flights-0.*unfinished: 'again'/)
+      for (const _ of [1, 2])
+        await expect(next()).rejects.toThrow(/offset 3 of flights-0.*unfinished: 'again'/)
       if (way !== 'subscribe')
         for (const get of [() => reader.positions, () => reader.position(0)]) expect(get).toThrow('offset 3')
       await cluster.until(reader.close())

@@ -23,21 +23,31 @@ it('a copy keeps the lack of a timestamp, which is a part of the id', () => {
   expect(readFailure(failureHeaders({ ...FAILURE, timestamp: -1 })).failure.timestamp).toBe(-1)
 })
 
-it.each(['run', 'work', 'transform'])('with %s, an id survives retries, dead letters and edited redrives', (method) =>
-  inSimulation(async ({ sim, send, consumer }) => {
-    await send(1)
-    const [client, ids] = [consumer(), []]
-    const handler = (...args) => {
-      ids.push(args.at(-1).id)
-      throw new Error('no')
-    }
-    const run = client[method](orders, handler, { retry: { attempts: 1, delaysMs: [1000] }, onFailure: 'dead-letter' })
-    for (const [round, edit] of [undefined, () => ({ value: 'x' }), () => ({ headers: [] }), undefined].entries()) {
-      await sim.waitFor(() => run.status().deadLettered === round + 1)
-      await sim.sleep(500)
-      expect(await client.redrive({ edit })).toEqual({ sent: 1 })
-    }
-    await sim.waitFor(() => ids.length === 10)
-    expect([...new Set(ids)]).toEqual([expect.stringMatching(/^orders\/0\/0\/\w{32}$/)])
-  }),
+it.each(['run', 'work', 'transform'])(
+  'with %s, an id survives retries, dead letters and edited redrives',
+  (method) =>
+    inSimulation(async ({ sim, send, consumer }) => {
+      await send(1)
+      const [client, ids] = [consumer(), []]
+      const handler = (...args) => {
+        ids.push(args.at(-1).id)
+        throw new Error('no')
+      }
+      const run = client[method](orders, handler, {
+        retry: { attempts: 1, delaysMs: [1000] },
+        onFailure: 'dead-letter',
+      })
+      for (const [round, edit] of [
+        undefined,
+        () => ({ value: 'x' }),
+        () => ({ headers: [] }),
+        undefined,
+      ].entries()) {
+        await sim.waitFor(() => run.status().deadLettered === round + 1)
+        await sim.sleep(500)
+        expect(await client.redrive({ edit })).toEqual({ sent: 1 })
+      }
+      await sim.waitFor(() => ids.length === 10)
+      expect([...new Set(ids)]).toEqual([expect.stringMatching(/^orders\/0\/0\/\w{32}$/)])
+    }),
 )

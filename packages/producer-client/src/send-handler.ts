@@ -4,6 +4,7 @@
  *
  * Must not know: brokers, the state of a transaction.
  */
+import { readingAhead } from '@millrace/base'
 import {
   abortable,
   CALL_OPTIONS,
@@ -296,7 +297,7 @@ export class SendHandler {
           .catch(noop)
       bulk.stopSignal.addEventListener('abort', close)
       try {
-        for await (const record of { [Symbol.asyncIterator]: () => iterator }) {
+        for await (const record of readingAhead(iterator)) {
           const wait = acceptOne(record)
           if (wait !== null) await wait
         }

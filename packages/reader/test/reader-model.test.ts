@@ -192,7 +192,11 @@ async function run(seed: number): Promise<void> {
   const { cluster, consumer } = await readerRig(options, { partitions: PARTITIONS, brokers: BROKERS })
   cluster.nativeWire = rng.below(2) * NATIVE_WIRE_VERSION
   cluster.hasFetchSessions = rng.below(4) > 0
-  const application = new Application(cluster, rng, consumer.read('flights', { from: 'earliest', unfinished: 'done' }))
+  const application = new Application(
+    cluster,
+    rng,
+    consumer.read('flights', { from: 'earliest', unfinished: 'done' }),
+  )
   const append = (): void => {
     const log = cluster.partition('flights', rng.below(PARTITIONS))
     const from = log.endOffset

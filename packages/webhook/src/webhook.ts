@@ -36,10 +36,18 @@ export function webhook<Item extends WebhookMessage = WebhookMessage>(
   const endpoint = resolveEndpoint(options)
   const { body: bodyOf = formatEvent } = options
   let hasRun = false
-  const handler = async (message: Item, { id, signal }: { readonly id: string; readonly signal: AbortSignal }): Promise<void> => {
+  const handler = async (
+    message: Item,
+    { id, signal }: { readonly id: string; readonly signal: AbortSignal },
+  ): Promise<void> => {
     if (!hasRun) throw createWrappedError()
     // Only the id's hash is sent, because Standard Webhooks forbids the dots that a topic's name may have.
-    await post(endpoint, `msg_${id.slice(id.lastIndexOf('/') + 1)}`, encodeBody(await bodyOf(message)), signal)
+    await post(
+      endpoint,
+      `msg_${id.slice(id.lastIndexOf('/') + 1)}`,
+      encodeBody(await bodyOf(message)),
+      signal,
+    )
   }
   const complete: typeof completeRunOptions = (method, given) => {
     hasRun = true

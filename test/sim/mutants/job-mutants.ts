@@ -40,8 +40,8 @@ export const jobMutants: readonly Mutant[] = [
     edits: [
       {
         file: `${WORK}/job-store.ts`,
-        find: 'clock.monoMs() + waitMs]',
-        replace: 'clock.monoMs() + 0.75 * waitMs]',
+        find: 'clock.monoMs() + waitMs',
+        replace: 'clock.monoMs() + 0.75 * waitMs',
       },
     ],
   },

@@ -115,7 +115,9 @@ export function orderKey(order: RunSettings['order'], message: AnyMessage): Orde
   if (Buffer.isBuffer(key)) return key.toString('latin1')
   // Reject objects: they compare by identity, so no two messages would share a key and nothing would be ordered.
   const what = key === undefined ? 'undefined' : 'an object'
-  throw new ConfigError(`the function in order has returned ${what}: return a string, a number, or null for no order`)
+  throw new ConfigError(
+    `the function in order has returned ${what}: return a string, a number, or null for no order`,
+  )
 }
 
 export function withCrashError(handling: JobHandling, during: string): JobHandling {

@@ -70,7 +70,8 @@ export class OverdueAttempts {
   onSettled(task: MessageTask, hasSucceeded: boolean): void {
     if (this.#overdue.size === 0 || !this.#overdue.delete(task) || !hasSucceeded) return
     for (const job of task.jobs) {
-      if (job.queue.isClosed) this.#lateSuccesses.set(offsetKey(job.queue, job.offset), messageId(job.message))
+      if (job.queue.isClosed)
+        this.#lateSuccesses.set(offsetKey(job.queue, job.offset), messageId(job.message))
       if (this.#lateSuccesses.size > LATE_SUCCESSES_MAX)
         this.#lateSuccesses.delete(this.#lateSuccesses.keys().next().value!)
     }

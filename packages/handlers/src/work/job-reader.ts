@@ -104,7 +104,8 @@ export class JobReader {
     // The writer's clock may be ahead of ours, so never wait longer than it meant to.
     const restMs = Math.min(progress.waitMs, progress.dueAt - this.#options.cluster.env.clock.wallMs())
     job.dueAtMs += Math.max(0, restMs)
-    if (this.#throttleKeys.size > 0) job.earlierThrottleKey = this.#throttleKeys.get(messageId(job.message)) ?? null
+    if (this.#throttleKeys.size > 0)
+      job.earlierThrottleKey = this.#throttleKeys.get(messageId(job.message)) ?? null
   }
 
   /** @returns whether the job is finished */

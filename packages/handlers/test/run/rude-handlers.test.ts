@@ -154,17 +154,15 @@ it('a dead letter shows a thrown object, and the errors in an AggregateError', (
     ])
   }))
 
-volumeTest(
-  'the status says for how long a message has been failing',
-  () =>
-    inSimulation(async ({ sim, consumer, send }) => {
-      await send(1)
-      const options = { retry: { attempts: Infinity } }
-      const run = consumer().run(orders, () => Promise.reject(new Error('no')), options)
-      expect(run.status().failingMs).toBe(0)
-      await sim.sleep(100_000)
-      expect(run.status().failingMs).toBeGreaterThan(95_000)
-    }),
+volumeTest('the status says for how long a message has been failing', () =>
+  inSimulation(async ({ sim, consumer, send }) => {
+    await send(1)
+    const options = { retry: { attempts: Infinity } }
+    const run = consumer().run(orders, () => Promise.reject(new Error('no')), options)
+    expect(run.status().failingMs).toBe(0)
+    await sim.sleep(100_000)
+    expect(run.status().failingMs).toBeGreaterThan(95_000)
+  }),
 )
 
 it('a message that is skipped for its crashes gets a warning of its own', () =>

@@ -51,17 +51,19 @@ it('a seek drops what a loop has left, in the position, the next commit and the 
     expect(seen).toEqual([4])
   }))
 
-it.each([1, 4])('after an inner loop has exited at offset %i, the outer one goes on only if that is committed', (last) =>
-  withBatch({}, async ({ batch, loop, reader, put, until }) => {
-    let left
-    for (left of batch) if (left.offset === last) break
-    put(['next'])
-    await expect(loop.next()).rejects.toThrow(`left at offset ${last} of flights-0`)
-    await until(reader.commit(left))
-    const next = reader.batches()
-    expect((await until(next.next())).value.firstOffset).toBe(last + 1)
-    await next.return()
-  }),
+it.each([1, 4])(
+  'after an inner loop has exited at offset %i, the outer one goes on only if that is committed',
+  (last) =>
+    withBatch({}, async ({ batch, loop, reader, put, until }) => {
+      let left
+      for (left of batch) if (left.offset === last) break
+      put(['next'])
+      await expect(loop.next()).rejects.toThrow(`left at offset ${last} of flights-0`)
+      await until(reader.commit(left))
+      const next = reader.batches()
+      expect((await until(next.next())).value.firstOffset).toBe(last + 1)
+      await next.return()
+    }),
 )
 
 it('an inner loop that goes on after a `break`, or takes nothing, leaves nothing to come again', () =>

@@ -6,15 +6,17 @@ import { FIRST, looping, SECOND, values, watched } from '../watched-rig.ts'
 const MANUAL = { commit: 'manual' }
 const failAt = (bad) => (message) => (message.offset === bad ? Promise.reject(new Error('no')) : undefined)
 
-it.each([undefined, 'done', 'again'])('with unfinished: %s, no running loop skips a message that ends each loop', (unfinished) =>
-  watched(async ({ consumer, put, advance }) => {
-    const reader = consumer().subscribe('flights', { unfinished })
-    const loops = [0, 1, 2].map(() => looping(reader, failAt(0)))
-    await advance(100)
-    put(values(1))
-    await advance(100)
-    expect(loops).toEqual(Array(3).fill([0, 'no']))
-  }),
+it.each([undefined, 'done', 'again'])(
+  'with unfinished: %s, no running loop skips a message that ends each loop',
+  (unfinished) =>
+    watched(async ({ consumer, put, advance }) => {
+      const reader = consumer().subscribe('flights', { unfinished })
+      const loops = [0, 1, 2].map(() => looping(reader, failAt(0)))
+      await advance(100)
+      put(values(1))
+      await advance(100)
+      expect(loops).toEqual(Array(3).fill([0, 'no']))
+    }),
 )
 
 it('a loop that exits lets a handover go on at once, and the next owner gets its message', () =>

@@ -177,7 +177,11 @@ describe('code that reads ahead', () => {
       const messages = reader.messages()
       const source = new Readable({
         objectMode: true,
-        read: () => void messages.next().then(({ value }) => source.push(value), (error) => source.destroy(error)),
+        read: () =>
+          void messages.next().then(
+            ({ value }) => source.push(value),
+            (error) => source.destroy(error),
+          ),
       })
       return pipeline(source, sink)
     },

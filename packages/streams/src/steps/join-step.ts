@@ -103,7 +103,11 @@ export class JoinStep extends Step {
     if (isSerializedRecord(stored)) return deserializeRecord(context, this, key, stored)
     const topic = this.#topics[side]!
     const what = `value of ${topic} that waits for a partner`
-    return { path: '', series: null, value: deserializeField(stored, context.task.serdesOf(topic).value, what) }
+    return {
+      path: '',
+      series: null,
+      value: deserializeField(stored, context.task.serdesOf(topic).value, what),
+    }
   }
 
   #emit(context: StepContext, key: string, pairs: readonly Pair[], watermarkMs: number): unknown {

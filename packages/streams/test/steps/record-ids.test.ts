@@ -109,7 +109,12 @@ it('no call has the id of a call for other records at the same offsets', async (
       const copies = source()
         .filter(note)
         .flatMap(() => [1, 2])
-      start(copies.keyBy('k', ({ key }) => key).filter(note).to(results))
+      start(
+        copies
+          .keyBy('k', ({ key }) => key)
+          .filter(note)
+          .to(results),
+      )
       await sim.waitFor(() => ids.length === count + 3)
     })
   expect(new Set(ids).size).toBe(6)

@@ -48,7 +48,12 @@ it('keeps keys, values, headers and order, also among records that are too large
     )
     await advance()
     const key = 'a long key with ü, a colon: and more'
-    const describe = ({ key: given, value, header, id }) => [given, value.text, header('trace'), withoutHash(id)]
+    const describe = ({ key: given, value, header, id }) => [
+      given,
+      value.text,
+      header('trace'),
+      withoutHash(id),
+    ]
     start(
       source()
         .keyBy('k', () => key)

@@ -160,9 +160,7 @@ sampledTests(1, [
     await send(3)
     const run = consumer().transform(orders, handler)
     await sim.waitFor(() => run.status().handled === 3)
-    expect(warnings).toEqual([
-      expect.stringContaining('output.send'),
-    ])
+    expect(warnings).toEqual([expect.stringContaining('output.send')])
   }),
 )
 

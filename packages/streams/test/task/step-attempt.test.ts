@@ -1,7 +1,17 @@
 import { stream, topic, json } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
 import { sampledTests } from '../../../../test/rig/volume.ts'
-import { at, failingAt, LATE_TOPIC, listing, prices, source, time, withPipeline, withoutHash } from '../pipeline-rig.ts'
+import {
+  at,
+  failingAt,
+  LATE_TOPIC,
+  listing,
+  prices,
+  source,
+  time,
+  withPipeline,
+  withoutHash,
+} from '../pipeline-rig.ts'
 import { events, results } from '../state-rig.ts'
 
 const FUTURE_MS = 4e12
