@@ -44,6 +44,17 @@ export function isSameNumber(printed: string, source: string): boolean {
   return printed === source || significantDigits(printed) === significantDigits(source)
 }
 
+/**
+ * Whether a JSON number may be a double as some language prints it: with up to 17 digits, or with more that are the double's own,
+ * as C's `%.22g` prints 0.1 as 0.1000000000000000055511.
+ */
+export function isPrintedDouble(source: string): boolean {
+  const value = Number(source)
+  const { length } = significantDigits(source) ?? ''
+  if (value === 0 || !Number.isFinite(value)) return length === 0
+  return length <= 17 || (length <= 100 && isSameNumber(value.toPrecision(length), source))
+}
+
 function significantDigits(text: string): string | undefined {
   return /[1-9](?:\d*[1-9])?/.exec(text.replaceAll(/\.|e.*/gi, ''))?.[0]
 }

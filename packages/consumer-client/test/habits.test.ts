@@ -109,7 +109,7 @@ describe('a call of another library', () => {
       expect(warnings).toEqual(only(/gets no \{ batch \}, but the list of messages/))
     }))
 
-  it('a header that is read as text warns only if it is not UTF-8', () =>
+  it('a header that is read as text throws if it is not UTF-8', () =>
     inSimulation(async ({ producer, consumer, warnings }) => {
       await producer.send(orders, {
         ...ORDER,
@@ -118,7 +118,7 @@ describe('a call of another library', () => {
       const [message] = await Array.fromAsync(consumer().read(orders, ALL))
       const read = (...names) => names.map((name) => message.header(name))
       expect([read('text', 'none', 'missing'), warnings]).toEqual([['\uFFFD', null, undefined], []])
-      expect([read('id'), warnings]).toEqual([['\uFFFD'], only(/header "id" is not UTF-8/)])
+      expect(() => read('id')).toThrow(/header "id" .* not valid UTF-8/)
     }))
 
   it('an application may add such a field to a message', () =>

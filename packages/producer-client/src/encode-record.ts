@@ -1,9 +1,12 @@
 /** Encodes the application's keys, values and headers for storage. Errors name the field that failed. */
 import { isBytes } from '@millrace/base'
-import { SerdeError, warnProcess } from '@millrace/client'
+import { SerdeError } from '@millrace/client'
 import type { Serde } from '@millrace/client'
 import type { RecordData, RecordHeaderInput } from '@millrace/record'
 import type { HeaderEntry, HeadersInput, HeaderValue } from './producer-record.ts'
+
+const HALF_SURROGATE =
+  "the string has half of a surrogate pair, which UTF-8 can't encode. If it was cut, call toWellFormed() on it"
 
 /** Serializes a key or value, leaving validation to `validateRecord`. @throws SerdeError naming the field and topic */
 export function encodeField<Input>(
@@ -18,7 +21,8 @@ export function encodeField<Input>(
   } catch (error) {
     throw createEncodeError(error, value, field, topic)
   }
-  if (typeof encoded === 'string' && !encoded.isWellFormed()) warnOfSurrogate(field, topic)
+  if (typeof encoded === 'string' && !encoded.isWellFormed())
+    throw createEncodeError(new TypeError(HALF_SURROGATE), value, field, topic)
   if (isRecordData(encoded)) return encoded
   const advice =
     encoded === undefined
@@ -50,7 +54,7 @@ export function encodeHeaders(headers: HeadersInput, topic: string): readonly Re
     const { key, value } = isPair(entry) ? { key: entry[0], value: entry[1] } : entry
     if (typeof key === 'string' && isRecordData(value)) {
       if (!key.isWellFormed() || (typeof value === 'string' && !value.isWellFormed()))
-        warnOfSurrogate(`header ${key}`, topic)
+        throw new SerdeError('encode', `header ${key} for topic ${topic}`, new TypeError(HALF_SURROGATE))
       return { key, value }
     }
     const reason =
@@ -70,11 +74,6 @@ export function copyRecordBytes<Fields extends EncodedFields>(record: Fields): F
   const copy = (data: RecordData): RecordData => (isBytes(data) ? new Uint8Array(data) : data)
   const headers = record.headers?.map(({ key, value }) => ({ key, value: copy(value) }))
   return { ...record, key: copy(record.key), value: copy(record.value), headers }
-}
-
-/** Only warns, because untyped text is often cut to a length, and other clients store it in the same way. */
-function warnOfSurrogate(field: string, topic: string): void {
-  warnProcess(`the ${field} for topic ${topic} has half of a surrogate pair, which is stored as U+FFFD`)
 }
 
 function isRecordData(data: unknown): data is RecordData {

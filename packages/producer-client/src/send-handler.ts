@@ -30,7 +30,6 @@ import type { SendPipeline } from './send-pipeline.ts'
 import type { ResolvedProducerOptions } from './producer-options.ts'
 import type { BulkRecords, ProducerRecord, RecordResult, SendManyResult } from './producer-record.ts'
 import { tracedSend, tracedSendMany } from './send-spans.ts'
-import { RoundTripCheck } from './round-trip-check.ts'
 import { RecordClock } from './record-clock.ts'
 import { checkRecordFields } from './record-fields.ts'
 import { validateRecord } from './record-validation.ts'
@@ -62,7 +61,6 @@ export class SendHandler {
   readonly #cluster: Cluster
   readonly #options: ResolvedProducerOptions
   readonly #clock: RecordClock
-  readonly #roundTripCheck: RoundTripCheck
   readonly #tracer: MessagingTracer | null
   /** The `sendMany` calls that are still reading their input. */
   readonly #activeBulkSends = new Set<BulkDelivery>()
@@ -72,7 +70,6 @@ export class SendHandler {
     this.#cluster = cluster
     this.#options = options
     this.#clock = new RecordClock(cluster.env.clock)
-    this.#roundTripCheck = new RoundTripCheck(cluster.warnings)
     this.#tracer = tracer
   }
 
@@ -222,7 +219,6 @@ export class SendHandler {
     let check = validateRecord(topic, givenKey, record.value)
     let key = encodeField(topic.key, givenKey, 'key', name)
     let value = encodeField(topic.value, record.value, 'value', name)
-    this.#roundTripCheck.onRecord(topic, key, value, check)
     const givenHeaders = record.headers ?? null
     let headers = givenHeaders === null ? undefined : encodeHeaders(givenHeaders, name)
     if (record.retry !== undefined) headers = withJobRetry(headers, record.retry, this.#cluster.warnings)

@@ -225,15 +225,17 @@ export class Message<Key, Value, Name extends string = string> {
     return headers
   }
 
-  /** The value of the first header with this key, as text; undefined if there is none, null if its value is null. */
+  /** The value of the first header with this key, as text; undefined if there is none, null if its value is null. @throws SerdeError if it is not UTF-8 */
   header(key: string): string | null | undefined {
     const header = this.#record.headers.find((candidate) => candidate.key === key)
     if (header === undefined || header.value === null) return header && null
     const bytes = asBuffer(header.value)
     const text = bytes.toString('utf8')
     if (!isUtf8Of(text, bytes))
-      this.#warn(
-        `the header ${JSON.stringify(key)} is not UTF-8, so message.header replaces some of its bytes: read them from message.headers`,
+      throw new SerdeError(
+        'decode',
+        `header ${JSON.stringify(key)} of ${this.topic}-${this.partition} at offset ${this.offset}`,
+        new TypeError('it is not valid UTF-8: read its bytes from message.headers'),
       )
     return text
   }

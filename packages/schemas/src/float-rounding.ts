@@ -1,6 +1,6 @@
 /**
  * Decides what happens to a number that a float or a double can't hold. The schema's author chose that precision, so the number is
- * rounded with a warning. Only a number that would become an infinity is rejected.
+ * rounded. Only a number that would become an infinity is rejected.
  */
 import { isSameNumber } from '@millrace/base'
 
@@ -26,22 +26,9 @@ export function isPlainInteger(text: string): boolean {
   return PLAIN_INTEGER.test(text)
 }
 
-/** A program's number counts as exact only if the consumer gets the same double. */
-export function roundingToFloat(value: number): Rounding {
-  const stored = Math.fround(value)
-  if (stored === value || Number.isNaN(value)) return 'exact'
-  return Number.isFinite(stored) ? 'rounded' : 'rejected'
-}
-
 /** Says what a field accepts, for the error about a rejected number. */
 export function describeFloat(kind: FloatKind): string {
   return kind === 'float'
     ? 'a number that a float can hold (up to 3.4e38)'
     : 'a number that a double can hold (up to 1.7e308)'
-}
-
-export function roundingWarning(field: string, kind: FloatKind): string {
-  return kind === 'float'
-    ? `${field} is a float, which rounds numbers to about 7 digits: round them first, as Math.fround does, or use a double`
-    : `${field} is a double, which rounds numbers to about 16 digits: round them first, or use a decimal or a string`
 }

@@ -37,7 +37,7 @@ export interface FormatTools {
   /**
    * Returns a function that validates JSON text and encodes it as a payload.
    * @param message for Protobuf, the name of the message type to encode. Default: the schema's first message.
-   * @param warn gets each doubt about an accepted value once, such as a number that is rounded to a float
+   * @param warn gets each doubt about an accepted value once, such as a timestamp that may have another unit
    */
   jsonEncoder(writer: SchemaSource, message?: string, warn?: Warn): (json: string) => Uint8Array
   /** Returns the full name of the Protobuf message that the payload's message indexes select. */

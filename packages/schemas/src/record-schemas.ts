@@ -1,7 +1,7 @@
 /** Shows any record as JSON, and encodes JSON for a topic. For the command line and the dashboard. */
 import { messageOf } from '@millrace/base'
 import { nodeClientEnv } from '@millrace/base/node'
-import { abortable, schemaHeaderOf, type Warn, warnProcess } from '@millrace/client'
+import { abortable, schemaHeaderOf, type Warn } from '@millrace/client'
 import type { SchemaType } from '@millrace/registry'
 import { loadFormatTools } from './format-tools.ts'
 import { type FramedPayload, parseFrame, encodeIdPrefix, type SchemaId } from './framing.ts'
@@ -200,11 +200,10 @@ export class RecordSchemas {
     // If a record has its schema id in a header, Protobuf's message indexes are in that header too. The encoder puts the indexes
     // at the start of the new payload, so strip them off in that case.
     const indexBytes = frame.bytes.length - record[part]!.length
-    let loss = schemaType === 'PROTOBUF' ? findDecodingLoss(tools, writer, frame) : undefined
+    const loss = schemaType === 'PROTOBUF' ? findDecodingLoss(tools, writer, frame) : undefined
     const encode = (json: string): Uint8Array => {
       requireNoWriterRules(frame.id, writer.ruleSet)
-      if (loss !== undefined) (this.#onWarning ?? warnProcess)(loss)
-      loss = undefined
+      if (loss !== undefined) throw new Error(`${loss}. Register a schema that has it, and send a new record`)
       return Buffer.concat([prefix, payloadOf(json).subarray(indexBytes)])
     }
     return {

@@ -93,6 +93,10 @@ export class SchemaRegistration<Out, In> implements SerdeRegistration<Out, In> {
     return new BatchDecoders(session, this.#format, cache)
   }
 
+  isOneWay(): boolean {
+    return this.#producerSerde.validation?.isOneWay?.() === true
+  }
+
   payloadFor(value: In): Uint8Array {
     if (this.#format.schema === null) return Buffer.from(keyTextOf(value))
     return ((this.#producerSerde.validation ?? this.#producerSerde).encode(value) as Uint8Array).subarray(

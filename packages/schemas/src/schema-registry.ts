@@ -120,7 +120,7 @@ export class SchemaRegistry {
     schema: Schema,
     options: AvroOptions<References> & SubjectOptions = {},
   ): Serde<AvroOutput<Schema, References>, AvroInput<Schema, References>> {
-    return this.#createSerde('avro', options, (warn) => codecFormat(avroCodec(schema, options, warn)))
+    return this.#createSerde('avro', options, () => codecFormat(avroCodec(schema, options)))
   }
 
   /** Creates a Protobuf serde from a message schema generated for `@bufbuild/protobuf`. @throws ConfigError */
@@ -128,7 +128,7 @@ export class SchemaRegistry {
     schema: Schema,
     options: SubjectOptions = {},
   ): Serde<MessageShape<Schema>, MessageInitShape<Schema>> {
-    return this.#createSerde('protobuf', options, (warn) => codecFormat(protobufCodec(schema, warn)))
+    return this.#createSerde('protobuf', options, () => codecFormat(protobufCodec(schema)))
   }
 
   /** Creates a JSON serde that validates like `json(schema)`. The validator must export a JSON Schema. @throws ConfigError */
@@ -147,15 +147,14 @@ export class SchemaRegistry {
       const standard: StandardSchema & { readonly '~writer'?: StandardSchema } =
         '~standard' in Object(schema)
           ? (schema as StandardSchema)
-          : standardSchemaOf(schema, options.references, warn)
-      const reading = jsonSerde(standard, options, warn)
+          : standardSchemaOf(schema, options.references)
+      const reading = jsonSerde(standard, options, warn, createKeyStripper(standard))
       const writing =
         standard['~writer'] === undefined ? reading : jsonSerde(standard['~writer'], options, warn)
       return validatorFormat(
         reading,
         writing,
         jsonSchemaOf(standard, options),
-        createKeyStripper(standard, warn),
       )
     })
   }

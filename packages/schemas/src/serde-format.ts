@@ -35,7 +35,6 @@ export function validatorFormat<Out, In>(
   reading: Serde<Out, In>,
   writing: Serde<Out, In>,
   { schema, recordName }: Pick<SerdeFormat<Out, In>, 'schema' | 'recordName'>,
-  strip: (value: In) => In,
 ): SerdeFormat<Out, In> {
   const validation = reading.validation!
   return {
@@ -43,12 +42,13 @@ export function validatorFormat<Out, In>(
     recordName,
     decoderFor: () => (bytes, start) => ({ bytes, start }),
     createSerde: (read) => ({
-      encode: (value) => withEmptyPrefix(writing.encode(strip(value))),
+      encode: (value) => withEmptyPrefix(writing.encode(value)),
       decode: (stored) => reading.decode(read(stored) as Buffer),
       validation: {
         mayBeAsync: () => validation.mayBeAsync(),
+        isOneWay: () => validation.isOneWay?.() === true,
         check: (value) => writing.validation!.check(value),
-        encode: (value) => withEmptyPrefix(validation.encode(strip(value))),
+        encode: (value) => withEmptyPrefix(validation.encode(value)),
         decode: async (stored) => await validation.decode(read(stored) as Buffer),
       },
     }),

@@ -3,7 +3,7 @@
  * types, so its verdict on a value shows which integers it wants in the other form.
  */
 import { type JsonPath, setOwnValue } from '@millrace/base'
-import type { LargeInteger } from './json-decoder.ts'
+import { type FlaggedJson, isDouble, type LargeInteger, UNREADABLE_NUMBER } from './json-decoder.ts'
 import { findPart, partAt } from './json-path.ts'
 import type { SchemaIssue, SchemaResult } from './standard-schema.ts'
 
@@ -50,17 +50,15 @@ export function convertIntegers(
   return holder
 }
 
-/** Whether the schema has rejected an integer that only a `bigint` holds. */
-export function rejectsBigint(value: unknown, issues: readonly SchemaIssue[]): boolean {
-  return [...flattenIssues(issues, [])].some(
-    ([path, { expected }]) => typeof partAt(value, path) === 'bigint' && /number/.test(String(expected)),
-  )
-}
-
-/** Whether a double has this value, or prints these digits. */
-function isDouble(integer: bigint): boolean {
-  const nearest = Number(integer)
-  return Number.isFinite(nearest) && (BigInt(nearest) === integer || String(nearest) === String(integer))
+/** Returns the remedy if the schema has rejected a number because a double can't hold it. */
+export function findNumberRemedy(flagged: FlaggedJson, issues: readonly SchemaIssue[]): string | undefined {
+  for (const [path, { expected }] of flattenIssues(issues, [])) {
+    const part = partAt(flagged.value, path)
+    if (Number.isNaN(part)) return UNREADABLE_NUMBER
+    if (typeof part === 'bigint' && /number/.test(String(expected)))
+      return "a number can't hold this integer. Use z.bigint() in the schema, or give the serde { bigNumbers: 'round' }"
+  }
+  return undefined
 }
 
 function bigintsIn(value: unknown): Set<unknown> {

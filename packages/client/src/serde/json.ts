@@ -1,15 +1,17 @@
 /**
- * JSON values, checked by any Standard Schema validator. The bytes always hold the schema's *input* form: a producer
- * validates what it is given and stores that; a consumer parses, validates and gets the *output* form, with defaults
- * and transformations applied. So a transforming schema (text to `Date`) works in both directions.
+ * JSON values, checked by any Standard Schema validator. The bytes hold the schema's *input* form, and consumers get its *output*
+ * form. A producer stores a value only if a consumer gets it back, so forwarding a value never converts it twice.
  */
+import { isDeepStrictEqual } from 'node:util'
 import type { JsonPath } from '@millrace/base'
 import { warnOfUnknownOptions } from '@millrace/base'
 import { ConfigError } from '../errors.ts'
-import { type BigNumbers, FlaggedJson, JsonDecoder } from './json-decoder.ts'
+import { type BigNumbers, decodeJson, FlaggedJson } from './json-decoder.ts'
 import { JsonEncoder } from './json-encoder.ts'
-import { convertIntegers, rejectsBigint } from './json-integers.ts'
-import { fieldName, fieldPattern, findPart, partAt } from './json-path.ts'
+import { convertIntegers, findNumberRemedy } from './json-integers.ts'
+import { findPart, partAt } from './json-path.ts'
+import { findChange, isJsonData } from './json-round-trip.ts'
+import { type SchemaTraits, traitsOf } from './schema-traits.ts'
 import { SerdeWarnings, type Warn, warnProcess, withWarnings } from './serde-warnings.ts'
 import { withValidation } from './serde.ts'
 import type { Serde, SerdeValidation } from './serde.ts'
@@ -26,7 +28,7 @@ export interface JsonOptions {
   /**
    * How consumers get a number that a double can't hold. `bigint`: each integer beyond 2^53 is a `bigint`, and producers accept
    * any `bigint`. `string`: such integers and longer decimals are strings. `round`: all are the nearest double. By default, an
-   * integer is a `bigint` if a number would have other digits, and a decimal is rounded with a warning.
+   * integer is a `bigint` if a number would have other digits, and a decimal of more than 17 digits is an error.
    */
   readonly bigNumbers?: 'bigint' | 'string' | 'round' | undefined
   /** If true, producers store NaN, infinities and invalid dates as null, with a warning. By default, they reject them. */
@@ -81,20 +83,21 @@ export function isPlainJsonSerde(serde: Serde<unknown, never>): boolean {
   return plainFunctions.has(serde.encode) && plainFunctions.has(serde.decode)
 }
 
-/** `json`, for a serde that has its own way to report warnings. @throws ConfigError */
+/** `json`, for a registry's serde. @param strip removes what is not to be stored @throws ConfigError */
 export function jsonSerde(
   schema: StandardSchema | undefined,
   options: JsonOptions,
   warn: Warn,
+  strip?: Strip,
 ): Serde<unknown> {
   if (!BIG_NUMBERS.includes(options.bigNumbers))
     throw new ConfigError("bigNumbers must be 'bigint', 'string' or 'round'")
-  const codec = new JsonCodec(schema, options, warn)
+  const codec = new JsonCodec(schema, options, warn, strip)
   if (schema === undefined)
     return { encode: (value) => codec.encode(value), decode: (stored) => codec.decodeUnchecked(stored) }
   const serde: Serde<unknown> = {
     encode(value) {
-      codec.validateSync(value)
+      unwrapSync(codec.judge(value))
       return codec.encode(value)
     },
     decode: (stored) => codec.decodeSync(stored),
@@ -102,33 +105,33 @@ export function jsonSerde(
   return withValidation(serde, codec)
 }
 
+type Strip = (value: unknown) => unknown
 type Verdict = SchemaResult<unknown> | Promise<SchemaResult<unknown>>
 
 class JsonCodec implements SerdeValidation<unknown> {
   readonly #schema: StandardSchema | undefined
   /** Whether the schema gives JavaScript types to the fields. A plain JSON Schema only checks them, and keeps all. */
   readonly #hasTypes: boolean
-  readonly #warnsOfBigint: boolean
   readonly #encoder: JsonEncoder
-  readonly #decoder: JsonDecoder
-  readonly #warn: Warn
+  readonly #bigNumbers: BigNumbers | undefined
+  readonly #strip: Strip | undefined
+  #knownTraits: SchemaTraits | undefined
   /**
    * Whether the schema validates synchronously. A Standard Schema doesn't declare this, so it is inferred from what the validator
    * returns. Once the mode is `async`, it never changes again.
    */
   #validationMode: 'unknown' | 'sync' | 'async'
 
-  constructor(schema: StandardSchema | undefined, options: JsonOptions, warn: Warn) {
+  constructor(schema: StandardSchema | undefined, options: JsonOptions, warn: Warn, strip?: Strip) {
     this.#schema = schema
     this.#hasTypes = schema !== undefined && schema['~standard'].vendor !== 'millrace'
-    this.#warnsOfBigint = !this.#hasTypes && options.bigNumbers === undefined
-    this.#warn = warn
+    this.#bigNumbers = options.bigNumbers
+    this.#strip = strip
     this.#validationMode = options.async === true ? 'async' : 'unknown'
-    this.#decoder = new JsonDecoder(options.bigNumbers, warn)
     this.#encoder = new JsonEncoder({
       warn,
       hasTypes: this.#hasTypes,
-      allowsBigint: !this.#warnsOfBigint,
+      allowsBigint: this.#hasTypes || options.bigNumbers !== undefined,
       allowsNaN: options.allowNaN === true,
       isIgnored: (value, path, part) => this.#isIgnored(value, path, part),
     })
@@ -138,15 +141,19 @@ class JsonCodec implements SerdeValidation<unknown> {
     return this.#validationMode !== 'sync'
   }
 
+  isOneWay(): boolean {
+    return this.#traits.isOneWay
+  }
+
   check(value: unknown): Promise<unknown> | null {
-    const result = this.#validate(value)
+    const result = this.judge(value)
     if ('then' in result) return result.then(unwrapSchemaResult)
     unwrapSchemaResult(result)
     return null
   }
 
   encode(value: unknown): string {
-    return this.#encoder.stringify(value)
+    return this.#stringify(this.#schema === undefined ? value : this.#traits.invert(value))
   }
 
   async decode(stored: Buffer | null): Promise<unknown> {
@@ -162,13 +169,56 @@ class JsonCodec implements SerdeValidation<unknown> {
   }
 
   decodeUnchecked(stored: Buffer | null): unknown {
-    const parsed = this.#decoder.parse(stored)
-    return parsed instanceof FlaggedJson ? this.#deliver(parsed, parsed.value) : parsed
+    const parsed = decodeJson(stored, this.#bigNumbers)
+    return parsed instanceof FlaggedJson ? parsed.deliver(parsed.value) : parsed
   }
 
-  /** @throws TypeError if the value is invalid, or if the schema turns out to be asynchronous */
-  validateSync(value: unknown): unknown {
-    return unwrapSync(this.#validate(value))
+  /** Validates a value that is to be stored, and checks that a consumer gets it back. */
+  judge(value: unknown): Verdict {
+    const traits = this.#traits
+    const input = traits.invert(value)
+    const verdict = this.#validate(input)
+    if (this.#bigNumbers === 'string' || !isJsonData(input, traits))
+      return whenSettled(verdict, (given) => this.#readBack(value, input, given))
+    return traits.mayConvert ? whenSettled(verdict, (read) => this.#compare(value, read)) : verdict
+  }
+
+  /** Found at the first write, because a recursive schema may refer to a constant that is declared after the serde. */
+  get #traits(): SchemaTraits {
+    return (this.#knownTraits ??= traitsOf(this.#schema!))
+  }
+
+  #stringify(input: unknown): string {
+    return this.#encoder.stringify(this.#strip === undefined ? input : this.#strip(input))
+  }
+
+  /** @param given the verdict on `input`. A schema that converts text to a `Date` rejects that `Date`, but restores it */
+  #readBack(value: unknown, input: unknown, given: SchemaResult<unknown>): Verdict {
+    if (given.issues !== undefined && !this.#traits.mayConvert) return given
+    let stored: Buffer
+    try {
+      stored = Buffer.from(this.#stringify(input))
+    } catch (error) {
+      // If the schema rejects the value too, its issues say more.
+      if (given.issues !== undefined) return given
+      throw error
+    }
+    return whenSettled(this.#validateStored(stored), (read) => {
+      if (given.issues !== undefined)
+        return read.issues === undefined && isDeepStrictEqual(value, read.value) ? read : given
+      if (read.issues === undefined) return this.#compare(value, read)
+      const message =
+        'consumers would reject what JSON makes of this value. For a Date, use z.coerce.date(); for other types, z.codec'
+      return { issues: [...read.issues, { message }] }
+    })
+  }
+
+  #compare(sent: unknown, read: SchemaResult<unknown>): SchemaResult<unknown> {
+    const path = read.issues === undefined ? findChange(sent, read.value, this.#traits) : undefined
+    if (path === undefined) return read
+    const message =
+      'the schema converts this value, so consumers would get another one. Use z.codec, and send a whole value as consumers get it. Or write with a schema that only validates'
+    return { issues: [{ message, path }] }
   }
 
   #validate(value: unknown): Verdict {
@@ -178,7 +228,7 @@ class JsonCodec implements SerdeValidation<unknown> {
   }
 
   #validateStored(stored: Buffer | null): Verdict {
-    const parsed = this.#decoder.parse(stored)
+    const parsed = decodeJson(stored, this.#bigNumbers)
     const flagged = parsed instanceof FlaggedJson ? parsed : undefined
     const value = flagged === undefined ? parsed : flagged.value
     const first = this.#validate(value)
@@ -186,57 +236,18 @@ class JsonCodec implements SerdeValidation<unknown> {
     return whenSettled(first, (result) => {
       const converted = convertIntegers(value, flagged?.integers ?? [], result)
       return whenSettled(converted === undefined ? result : this.#validate(converted.value), (final) => {
-        if (final.issues === undefined)
-          return flagged ? { value: this.#deliver(flagged, final.value) } : final
-        if (!rejectsBigint(value, final.issues)) return final
-        const message =
-          "a number can't hold this integer. Use z.bigint() in the schema, or give the serde { bigNumbers: 'round' }"
-        return { issues: [...final.issues, { message }] }
+        if (flagged === undefined) return final
+        if (final.issues === undefined) return { value: flagged.deliver(final.value) }
+        const message = findNumberRemedy(flagged, final.issues)
+        return message === undefined ? final : { issues: [...final.issues, { message }] }
       })
     })
-  }
-
-  /** Rejects or warns of the changed parts that the consumer would get. */
-  #deliver(flagged: FlaggedJson, output: unknown): unknown {
-    flagged.requireFinite(output)
-    const invalid = flagged.findInvalidText(output)
-    if (invalid !== undefined) {
-      // Only a schema's types show that the consumer uses this field.
-      if (this.#hasTypes)
-        throw new TypeError(
-          `${fieldName(invalid)}: the text is not valid UTF-8. To read it with U+FFFD, use json() without a schema`,
-        )
-      this.#warn(
-        `${fieldPattern(invalid)} of a JSON record is not valid UTF-8, and is read with U+FFFD in place of the invalid bytes`,
-      )
-    }
-    if (this.#hasTypes) this.#warnOfRounding(flagged, output)
-    if (this.#warnsOfBigint)
-      for (const { path, isNumber } of flagged.integers)
-        if (!isNumber)
-          this.#warn(
-            `${fieldPattern(path)} of a JSON record is an integer that a number can't hold, and is read as a bigint. ` +
-              "For a number, give the serde { bigNumbers: 'round' }. Or choose 'bigint' or 'string'",
-          )
-    return output
-  }
-
-  /** A schema such as `z.coerce.number()` accepts a `bigint`, and makes another number of it. */
-  #warnOfRounding({ integers }: FlaggedJson, output: unknown): void {
-    for (const { path, exact, isNumber } of integers) {
-      const part = partAt(output, path)
-      if (isNumber || typeof part !== 'number' || (Number.isInteger(part) && BigInt(part) === exact)) continue
-      this.#warn(
-        `${fieldPattern(path)} of a JSON record is an integer that a number can't hold, and the schema changes it to a number. ` +
-          "Use z.bigint() in the schema, or give the serde { bigNumbers: 'round' }",
-      )
-    }
   }
 
   /** Whether the schema's output has nothing at the part's place, and no part of its type anywhere else. */
   #isIgnored(value: unknown, path: JsonPath, part: unknown): boolean {
     if (!this.#hasTypes || this.#validationMode === 'async') return false
-    const output = this.validateSync(value)
+    const output = unwrapSync(this.#validate(value))
     const isLike = (other: unknown): boolean =>
       typeof part === 'object' ? other instanceof part!.constructor : Object.is(other, part)
     return partAt(output, path) === undefined && findPart(output, isLike) === undefined

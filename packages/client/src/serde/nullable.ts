@@ -23,6 +23,7 @@ export function nullable<Out, In>(inner: Serde<Out, In>): Serde<Out | null, In |
   if (validation === undefined) return serde
   return withValidation(serde, {
     mayBeAsync: () => validation.mayBeAsync(),
+    isOneWay: () => validation.isOneWay?.() === true,
     check: (value) => (value === null ? null : validation.check(value)),
     encode: (value) => (value === null ? null : validation.encode(value)),
     decode: (stored) => (stored === null ? Promise.resolve(null) : validation.decode(stored)),

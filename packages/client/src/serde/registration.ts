@@ -11,6 +11,8 @@ import type { Serde } from './serde.ts'
 export interface SerdeRegistration<Out, In> {
   /** The serde's own schema; null if it reads with the writer's alone. */
   readonly schema?: { readonly type: string; readonly text: string } | null
+  /** As in `SerdeValidation`. */
+  isOneWay?(): boolean
   /** Returns the writer for this cluster, topic and field. */
   writerAt(site: SerdeSite): SchemaWriter<Out, In>
   /** Returns a new reader, for one batch. */

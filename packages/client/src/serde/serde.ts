@@ -7,7 +7,7 @@ import { isBytes, readInt64, warnOfUnknownOptions, writeInt64 } from '@millrace/
 import { processWarnings } from '../observe/warnings.ts'
 
 /**
- * `Out` is what consumers get, `In` is what producers pass; they differ only where a schema transforms.
+ * `Out` is what consumers get, `In` is what producers pass; they differ where a schema has defaults or converts.
  *
  * @example A serde of your own
  * ```ts
@@ -30,6 +30,8 @@ export interface Serde<Out, In = Out> {
 export interface SerdeValidation<Out, In = Out> {
   /** Whether validation may be asynchronous. If so, consumers await `decode` for each record before delivering it. */
   mayBeAsync(): boolean
+  /** Whether the schema is known to convert values without an inverse, so that it can't write what it has read. */
+  isOneWay?(): boolean
   /** Validates `value`, and throws or rejects if it is invalid. @returns null if validation finished synchronously */
   check(value: In): Promise<unknown> | null
   /** Encodes `value` without validating it. */

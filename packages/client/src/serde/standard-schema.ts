@@ -23,8 +23,13 @@ export interface SchemaIssue {
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined
 }
 
-/** What a caller has to pass for this schema: the type before transformations and defaults. */
-export type SchemaInput<Schema extends StandardSchema> = NonNullable<Schema['~standard']['types']>['input']
+/** What a producer passes for this schema: the type before defaults, or the type that consumers get. */
+export type SchemaInput<Schema extends StandardSchema> = WithOutput<
+  NonNullable<Schema['~standard']['types']>['input'],
+  SchemaOutput<Schema>
+>
+
+type WithOutput<Input, Output> = [Output] extends [Input] ? Input : Input | Output
 
 /** What validation gives back: the type after transformations and defaults. */
 export type SchemaOutput<Schema extends StandardSchema> = NonNullable<Schema['~standard']['types']>['output']

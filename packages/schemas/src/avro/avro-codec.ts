@@ -1,6 +1,6 @@
-import { ConfigError, type Warn, warnProcess } from '@millrace/client'
+import { ConfigError } from '@millrace/client'
 import { ExactNumber, InvalidSchemaError, type JsonValue, printJson } from '@millrace/schema-formats'
-import { avroFormat, branchName, collectAvroNames, isNamed, parseAvro } from '@millrace/schema-formats/avro'
+import { avroFormat, collectAvroNames, isNamed, parseAvro } from '@millrace/schema-formats/avro'
 import type { LocalSchema, PayloadCodec, PayloadDecoder } from '../payload-codec.ts'
 import { flattenImports } from '../flatten-imports.ts'
 import { payloadDecoder, payloadEncoder } from './avro-payload.ts'
@@ -10,7 +10,6 @@ import type { AvroDocument, AvroInput, AvroOptions, AvroOutput, AvroSchema } fro
 export function avroCodec<const S extends AvroSchema, const R extends readonly AvroSchema[] = []>(
   schema: S,
   options: AvroOptions<R> = {},
-  warn: Warn = warnProcess,
 ): PayloadCodec<AvroOutput<S, R>, AvroInput<S, R>> {
   try {
     const [text, ...references] = [schema, ...(options.references ?? [])].flatMap(toSchemaTexts)
@@ -22,14 +21,12 @@ export function avroCodec<const S extends AvroSchema, const R extends readonly A
     return {
       schema: local,
       recordName: isNamed(root) ? root.fullName : null,
-      encode: payloadEncoder(root, { warn }),
+      encode: payloadEncoder(root, 'program'),
       decoderFor: (writer) => {
         const isOwn = writer.text === local.text && writer.imports.length === 0
         const decoder = isOwn
           ? (own ??= payloadDecoder(root, root, 'program'))
-          : payloadDecoder(root, parseAvro(writer).root, 'program', (problem) =>
-              warn(`in ${branchName(root)}, ${problem}`),
-            )
+          : payloadDecoder(root, parseAvro(writer).root, 'program')
         return decoder as PayloadDecoder<never>
       },
     }

@@ -4,7 +4,6 @@
  *
  * Record types are compiled on first use, so recursive types terminate and unused types cost nothing.
  */
-import { type Warn, warnProcess } from '@millrace/client'
 import { setOwnValue } from '@millrace/schema-formats'
 import {
   type AvroEnum,
@@ -34,13 +33,12 @@ export function avroDecoder(
   reader: AvroType,
   writer: AvroType,
   style: ValueStyle,
-  warn: Warn = warnProcess,
 ): PayloadDecoder<unknown> {
   const resolution = resolveAvro(reader, writer)
   const problem = findFatalMismatch(resolution, new Map(), 0)
   if (problem !== undefined) throw new ValueError(problem)
   const limits = new RecordLimits()
-  const read = new ReaderFactory(limits, style, false, warn).readerFor(resolution)
+  const read = new ReaderFactory(limits, style, false).readerFor(resolution)
   let readWithPaths: ValueReader | undefined
   return (bytes, start) => {
     const tap = new AvscTap(bytes, start)
@@ -53,7 +51,7 @@ export function avroDecoder(
       if (!(tap.pos <= end)) throw truncatedError()
       // Read the record again to learn the field, so that valid records don't pay for tracking it.
       limits.start(end - start)
-      readWithPaths ??= new ReaderFactory(limits, style, true, warn).readerFor(resolution)
+      readWithPaths ??= new ReaderFactory(limits, style, true).readerFor(resolution)
       if (error instanceof ValueError) readWithPaths(new AvscTap(bytes, start))
       throw error
     }
@@ -66,14 +64,12 @@ export function avroDecoder(
 class ReaderFactory {
   readonly #limits: RecordLimits
   readonly #style: ValueStyle
-  readonly #warn: Warn
   /** Whether errors name their field. */
   readonly #tracksPaths: boolean
   readonly #readers = new Map<Resolution, ValueReader>()
   readonly #skippers = new Map<AvroType, ValueReader>()
 
-  constructor(limits: RecordLimits, style: ValueStyle, tracksPaths: boolean, warn: Warn) {
-    this.#warn = warn
+  constructor(limits: RecordLimits, style: ValueStyle, tracksPaths: boolean) {
     this.#limits = limits
     this.#tracksPaths = tracksPaths
     this.#style = style
@@ -98,7 +94,7 @@ class ReaderFactory {
     if (reader.kind === 'union') return this.#createBranchReader(reader, pair)
     if (reader.kind === 'record') return this.#createRecordReader(reader, writer as AvroRecord, pair)
     if (reader.kind === 'enum') return enumReader(reader, writer as AvroEnum)
-    if (!('items' in reader)) return scalarReader(reader, writer as Scalar, this.#style, this.#warn)
+    if (!('items' in reader)) return scalarReader(reader, writer as Scalar, this.#style)
     return COLLECTION_READERS[reader.kind](this.readerFor(parts[0]!.resolution), this.#limits)
   }
 

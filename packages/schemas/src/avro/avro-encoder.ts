@@ -1,6 +1,5 @@
 /** Checks and converts values while avsc writes them. A record type is compiled when its first value arrives. */
 import { getOrInsert, isBytes } from '@millrace/base'
-import type { Warn } from '@millrace/client'
 import {
   type AvroEnum,
   type AvroField,
@@ -11,12 +10,11 @@ import {
   describeType,
   formatShortList,
 } from '@millrace/schema-formats/avro'
-import { describeFloat, roundingToFloat, roundingWarning } from '../float-rounding.ts'
-import { inheritedEntryCheck } from '../inherited-entries.ts'
-import { UnknownProperties } from '../unknown-properties.ts'
+import { describeFloat } from '../float-rounding.ts'
+import { findInheritedEntry, unknownPropertyFinder, unknownPropertyRemedy } from '../unknown-properties.ts'
 import { avscEncoder, avscPrimitive, avscRecordWriter, type Tap, type ValueWriter } from './avsc-types.ts'
 import { rawDefaultValueOf } from './json-input.ts'
-import { DATE_MS_MAX, type LogicalType, logicalTypeOf } from './logical-type.ts'
+import { DATE_MS_MAX, logicalTypeOf } from './logical-type.ts'
 import { writeLong } from './long.ts'
 import { RecordLimits } from './record-limits.ts'
 import type { Scalar } from './scalar-reader.ts'
@@ -26,7 +24,7 @@ import {
   categoryOfValue,
   isAmbiguousUnion,
   type RawBranch,
-  TOP_LEVEL_FIELD,
+  type ValueStyle,
 } from './value-style.ts'
 
 /** The size limit of the reusable buffer. A larger record is encoded twice, the first time to learn its size. */
@@ -38,21 +36,18 @@ const PRIMITIVE_CHECKS = {
   boolean: ['a boolean', (value) => typeof value === 'boolean'],
   int: ['an int (32 bits)', (value) => typeof value === 'number' && (value | 0) === value],
   float: [
-    'a float',
+    describeFloat('float'),
     (value) => typeof value === 'number' && Number.isFinite(Math.fround(value)) === Number.isFinite(value),
   ],
   double: ['a number', (value) => typeof value === 'number'],
 } satisfies Record<string, [expected: string, isValid: (value: unknown) => boolean]>
 
-/** Values in the `program` style need a way to warn. Raw values were checked when they were made. */
-export type EncoderStyle = 'raw' | { readonly warn: Warn }
-
 export function avroEncoder(
   type: AvroType,
-  style: EncoderStyle,
+  style: ValueStyle,
 ): (value: unknown, prefix?: Uint8Array) => Buffer {
   const limits = new RecordLimits()
-  const write = new WriterFactory(limits, style).writerFor(type, TOP_LEVEL_FIELD)
+  const write = new WriterFactory(limits, style).writerFor(type)
   const encode = avscEncoder((tap, value) => {
     const start = tap.pos
     limits.start(Infinity)
@@ -79,40 +74,38 @@ export function encodeDefault(field: AvroField): Buffer {
   return avroEncoder(field.type, 'raw')(rawDefaultValueOf(field))
 }
 
-/** In the methods, `at` names the enclosing field, for warnings. */
 class WriterFactory {
   readonly #limits: RecordLimits
-  /** Null in the `raw` style. */
-  readonly #warn: Warn | null
+  /** Raw values were checked when they were made. */
+  readonly #isRaw: boolean
   readonly #namedWriters = new Map<AvroType, ValueWriter>()
   /** Writers in the `raw` style, used to encode field defaults. */
   readonly #rawWriters: WriterFactory
 
-  constructor(limits: RecordLimits, style: EncoderStyle) {
+  constructor(limits: RecordLimits, style: ValueStyle) {
     this.#limits = limits
-    this.#warn = style === 'raw' ? null : style.warn
+    this.#isRaw = style === 'raw'
     this.#rawWriters = style === 'raw' ? this : new WriterFactory(limits, 'raw')
   }
 
-  writerFor(type: AvroType, at: string): ValueWriter {
-    if (type.kind === 'union') return this.#unionWriter(type, at)
+  writerFor(type: AvroType): ValueWriter {
+    if (type.kind === 'union') return this.#unionWriter(type)
     if (type.kind === 'record') return getOrInsert(this.#namedWriters, type, () => this.#recordWriter(type))
     if (type.kind === 'enum') return getOrInsert(this.#namedWriters, type, () => enumWriter(type))
     if ('items' in type)
-      return this.#collectionWriter(type.kind === 'map', this.writerFor(type.items, at), at)
+      return this.#collectionWriter(type.kind === 'map', this.writerFor(type.items))
     const writeRaw = scalarWriter(type)
-    if (this.#warn === null) return writeRaw
-    if (type.kind === 'float') return withFloatCheck(writeRaw, at, this.#warn)
+    if (this.#isRaw) return writeRaw
     const logical = logicalTypeOf(type)
     const { fromValue } = logical
     const write: ValueWriter = fromValue ? (tap, value) => writeRaw(tap, fromValue(value)) : writeRaw
-    return logical.doubtAbout ? withTimeCheck(write, logical, at, this.#warn) : write
+    return logical.output === 'Date' ? withDateCheck(write) : write
   }
 
-  #unionWriter(union: AvroUnion, at: string): ValueWriter {
-    const writes = union.branches.map((branch) => this.writerFor(branch, at))
+  #unionWriter(union: AvroUnion): ValueWriter {
+    const writes = union.branches.map((branch) => this.writerFor(branch))
     const branchOf =
-      this.#warn === null ? (value: unknown) => value as RawBranch : createBranchSelector(union)
+      this.#isRaw ? (value: unknown) => value as RawBranch : createBranchSelector(union)
     return (tap, given) => {
       const { index, value } = branchOf(given)
       tap.writeLong(index)
@@ -122,20 +115,20 @@ class WriterFactory {
 
   #recordWriter(record: AvroRecord): ValueWriter {
     const { name, fields } = record
-    const known = fields.map((field) => ({ name: field.name, otherNames: field.aliases }))
-    const unknown = this.#warn && new UnknownProperties(name, known, this.#warn)
+    const names = fields.map((field) => field.name)
+    const findUnknown = this.#isRaw ? null : unknownPropertyFinder(names)
     let write: ValueWriter | undefined
     return (tap, value) => {
       if (!isOrdinaryObject(value)) throw ValueError.mismatch(describeType(record), value)
-      const misspelling = unknown?.findMisspelling(value)
-      if (misspelling !== undefined) {
-        const problem = `${name} has no such field; did you mean ${misspelling.meant}?`
-        throw ValueError.prependPath(misspelling.key, new ValueError(problem))
+      const unknown = findUnknown?.(value)
+      if (unknown !== undefined) {
+        const problem = `${name} has no such field; ${unknownPropertyRemedy(unknown, names)}`
+        throw ValueError.prependPath(unknown, new ValueError(problem))
       }
       write ??= avscRecordWriter(
         fields.map((field) => ({
           name: field.name,
-          write: this.#fieldWriter(field, `${name}.${field.name}`),
+          write: this.#fieldWriter(field),
         })),
       )
       this.#limits.enter(fields.length)
@@ -144,15 +137,15 @@ class WriterFactory {
     }
   }
 
-  #fieldWriter(field: AvroField, at: string): ValueWriter {
-    const write = this.writerFor(field.type, at)
+  #fieldWriter(field: AvroField): ValueWriter {
+    const write = this.writerFor(field.type)
     let writeDefault: ValueWriter | undefined
     let fallback: unknown
     return (tap, value) => {
       try {
         if (value !== undefined || field.default === undefined) write(tap, value)
         else {
-          writeDefault ??= this.#rawWriters.writerFor(field.type, at)
+          writeDefault ??= this.#rawWriters.writerFor(field.type)
           writeDefault(tap, (fallback ??= rawDefaultValueOf(field)))
         }
       } catch (error) {
@@ -161,13 +154,13 @@ class WriterFactory {
     }
   }
 
-  #collectionWriter(isMap: boolean, write: ValueWriter, at: string): ValueWriter {
-    const checkInherited = isMap && this.#warn ? inheritedEntryCheck(at, this.#warn) : null
+  #collectionWriter(isMap: boolean, write: ValueWriter): ValueWriter {
     return (tap, value) => {
       // Reject a JavaScript `Map`: `Object.keys` doesn't see its entries, so it would be encoded as empty.
       if (isMap ? !isOrdinaryObject(value) : !Array.isArray(value))
         throw ValueError.mismatch(isMap ? 'a plain object' : 'an array', value)
-      checkInherited?.(value as object)
+      const inherited = isMap ? findInheritedEntry(value as object) : undefined
+      if (inherited !== undefined) throw new ValueError(inherited)
       const keys = isMap ? Object.keys(value as object) : null
       const count = (keys ?? (value as unknown[])).length
       this.#limits.enter(0)
@@ -240,32 +233,12 @@ function scalarWriter(type: Scalar): ValueWriter {
   }
 }
 
-function withFloatCheck(write: ValueWriter, at: string, warn: Warn): ValueWriter {
-  let hasWarned = false
+/** A producer may pass a count of milliseconds, but consumers get a `Date`. */
+function withDateCheck(write: ValueWriter): ValueWriter {
   return (tap, value) => {
-    const rounding = typeof value === 'number' ? roundingToFloat(value) : 'exact'
-    if (rounding === 'rejected') throw ValueError.mismatch(describeFloat('float'), value)
-    if (rounding === 'rounded' && !hasWarned) {
-      hasWarned = true
-      warn(roundingWarning(at, 'float'))
-    }
+    if ((typeof value === 'number' || typeof value === 'bigint') && Math.abs(Number(value)) > DATE_MS_MAX)
+      throw ValueError.mismatch('a timestamp that a Date can hold', value)
     write(tap, value)
-  }
-}
-
-/** Only warns, because the number is stored exactly, and a program's test may use any time. */
-function withTimeCheck(write: ValueWriter, logical: LogicalType, at: string, warn: Warn): ValueWriter {
-  let hasWarned = false
-  return (tap, value) => {
-    write(tap, value)
-    if (hasWarned || (typeof value !== 'number' && typeof value !== 'bigint')) return
-    const count = Number(value)
-    const isUnreadable = logical.output === 'Date' && Math.abs(count) > DATE_MS_MAX
-    const problem = isUnreadable
-      ? 'consumers fail at a timestamp that a Date cannot hold'
-      : logical.doubtAbout!(count)?.problem
-    hasWarned = problem !== undefined
-    if (hasWarned) warn(`${at}: ${problem}`)
   }
 }
 

@@ -1,12 +1,11 @@
 /** Encodes payloads as Avro binary, except that Confluent's format omits the length prefix if the schema is just `bytes`. */
-import type { Warn } from '@millrace/client'
 import type { AvroType } from '@millrace/schema-formats/avro'
 import type { PayloadDecoder } from '../payload-codec.ts'
 import { avroDecoder } from './avro-decoder.ts'
-import { avroEncoder, type EncoderStyle } from './avro-encoder.ts'
+import { avroEncoder } from './avro-encoder.ts'
 import type { ValueStyle } from './value-style.ts'
 
-export function payloadEncoder(type: AvroType, style: EncoderStyle): ReturnType<typeof avroEncoder> {
+export function payloadEncoder(type: AvroType, style: ValueStyle): ReturnType<typeof avroEncoder> {
   const encode = avroEncoder(type, style)
   if (type.kind !== 'bytes') return encode
   const withoutLength = avroDecoder(type, type, 'raw')
@@ -18,9 +17,8 @@ export function payloadDecoder(
   reader: AvroType,
   writer: AvroType,
   style: ValueStyle,
-  warn?: Warn,
 ): PayloadDecoder<unknown> {
-  const decode = avroDecoder(reader, writer, style, warn)
+  const decode = avroDecoder(reader, writer, style)
   if (writer.kind !== 'bytes') return decode
   const withLength = avroEncoder(writer, 'raw')
   return (bytes, start) => decode(withLength(bytes.subarray(start)), 0)

@@ -24,7 +24,6 @@ import {
   type FloatKind,
   isPlainInteger,
   roundingOfText,
-  roundingWarning,
 } from '../float-rounding.ts'
 import { parseJsonInput } from '../json-input-text.ts'
 import { parseScaledInteger } from './decimal.ts'
@@ -73,6 +72,8 @@ class JsonToAvro {
   #isInDefault = false
   /** Grows when the conversion rounds an integer. Discarding a union's branch takes that back. */
   #roundedIntegers = 0
+  /** Likewise, for any number. */
+  #roundedNumbers = 0
 
   constructor(textLength: number) {
     this.#stepsLeft = BASE_STEPS + STEPS_PER_CHARACTER * textLength
@@ -148,11 +149,12 @@ class JsonToAvro {
   #convertUnion(union: AvroUnion, json: JsonValue, at: string): RawBranch {
     const { warnings } = this
     const warningCount = warnings.length
-    const roundedIntegers = this.#roundedIntegers
+    const [roundedIntegers, roundedNumbers] = [this.#roundedIntegers, this.#roundedNumbers]
     const errors: ValueError[] = []
     const discard = (): void => {
       warnings.length = warningCount
       this.#roundedIntegers = roundedIntegers
+      this.#roundedNumbers = roundedNumbers
     }
     const attempt = (index: number, value: JsonValue): RawBranch | undefined => {
       try {
@@ -183,8 +185,9 @@ class JsonToAvro {
         discard()
         continue
       }
-      if (isJsonObject(json)) return this.#warnOfRivalRecord(union, branch, json, at)
-      if (warnings.length === warningCount && !isPoorFit(union.branches[index]!, json)) return branch
+      if (isJsonObject(json)) return this.#rejectRivalRecord(union, branch, json, at)
+      const isExact = warnings.length === warningCount && this.#roundedNumbers === roundedNumbers
+      if (isExact && !isPoorFit(union.branches[index]!, json)) return branch
       discard()
       poorFit ??= index
     }
@@ -192,7 +195,7 @@ class JsonToAvro {
     if (rounding !== undefined) {
       for (const warning of rounding.warnings) warnings.push(warning)
       this.#roundedIntegers++
-      return isJsonObject(json) ? this.#warnOfRivalRecord(union, rounding.branch, json, at) : rounding.branch
+      return isJsonObject(json) ? this.#rejectRivalRecord(union, rounding.branch, json, at) : rounding.branch
     }
     if (typeof json === 'string')
       for (const index of timeOfDayBranches(union)) branch ??= attempt(index, json)
@@ -204,17 +207,17 @@ class JsonToAvro {
     )
   }
 
-  #warnOfRivalRecord({ branches }: AvroUnion, chosen: RawBranch, json: JsonObject, at: string): RawBranch {
+  #rejectRivalRecord({ branches }: AvroUnion, chosen: RawBranch, json: JsonObject, at: string): RawBranch {
     const keyCount = this.#keysOf(json).length
     const rival = branches.find(
       (each, index) => index > chosen.index && resemblesRecord(each, json, keyCount),
     )
     if (rival === undefined) return chosen
     const [first, second] = [branchName(branches[chosen.index]!), branchName(rival)]
-    this.warnings.push(
-      `${at} fits both ${first} and ${second}, and is taken for the first: name the branch, as in {"${second}": {…}}`,
+    // A `ValueError` would make an enclosing union try its next branch.
+    throw new TypeError(
+      `${at} fits both ${first} and ${second}: name the branch, as in {"${second}": {…}}`,
     )
-    return chosen
   }
 
   #convertScalar(type: AvroType, json: JsonValue, at: string): unknown {
@@ -238,7 +241,7 @@ class JsonToAvro {
       if (!this.#isInDefault) this.warnings.push(`${at}: ${doubt.problem}; ${remedy}`)
     }
     if ((type.kind === 'float' || type.kind === 'double') && !this.#isInDefault)
-      this.#checkRounding(type.kind, json, at)
+      this.#checkRounding(type.kind, json)
     return value
   }
 
@@ -257,12 +260,12 @@ class JsonToAvro {
     if (doubt) this.warnings.push(`${at}: ${doubt.problem}`)
   }
 
-  #checkRounding(kind: FloatKind, json: JsonValue, at: string): void {
+  #checkRounding(kind: FloatKind, json: JsonValue): void {
     if (!isNumber(json) || (kind === 'double' && typeof json === 'number')) return
     const rounding = roundingOfText(String(json), kind)
     if (rounding === 'rejected') throw ValueError.mismatch(describeFloat(kind), json)
     if (rounding !== 'rounded') return
-    this.warnings.push(roundingWarning(at, kind))
+    this.#roundedNumbers++
     if (isPlainInteger(String(json))) this.#roundedIntegers++
   }
 

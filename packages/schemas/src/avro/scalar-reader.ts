@@ -1,5 +1,4 @@
 /** Reads primitives and fixed types, with promotions and logical types. */
-import type { Warn } from '@millrace/client'
 import { type AvroFixed, type AvroPrimitive, compareLogicalTypes } from '@millrace/schema-formats/avro'
 import { avscPrimitive, type ValueReader, type Tap } from './avsc-types.ts'
 import { type LogicalType, logicalTypeOf } from './logical-type.ts'
@@ -12,8 +11,8 @@ export type Scalar = AvroPrimitive | AvroFixed
 
 export const SCHEMA_LABELS = { reader: "the reader's schema", writer: "the writer's schema" }
 
-export function scalarReader(reader: Scalar, writer: Scalar, style: ValueStyle, warn: Warn): ValueReader {
-  let read = rawReader(reader, writer, warn)
+export function scalarReader(reader: Scalar, writer: Scalar, style: ValueStyle): ValueReader {
+  let read = rawReader(reader, writer)
   if (style === 'raw') return read
   const change = compareLogicalTypes(reader, writer, SCHEMA_LABELS)
   if (change?.effect === 'misread')
@@ -35,23 +34,13 @@ export function truncatedError(): ValueError {
   return new ValueError('the record is truncated, or was not written with this schema')
 }
 
-function rawReader(reader: Scalar, writer: Scalar, warn: Warn): ValueReader {
+function rawReader(reader: Scalar, writer: Scalar): ValueReader {
   if (writer.kind === 'fixed') return (tap) => readBytes(tap, writer.size)
   if (reader.kind === 'bytes') return (tap) => readBytes(tap, tap.readLong())
   if (reader.kind === 'long') return readLong
-  if (writer.kind === 'long') return (tap) => readLongAsDouble(tap, warn)
+  if (writer.kind === 'long') return readLongAsNumber
   if (writer.kind === 'int') return readInt
   return reader.kind === 'string' ? readString : avscPrimitive(writer.kind).read
-}
-
-function readLongAsDouble(tap: Tap, warn: Warn): number {
-  const start = tap.pos
-  const nearest = readLongAsNumber(tap)
-  if (Number.isSafeInteger(nearest)) return nearest
-  tap.pos = start
-  if (BigInt(nearest) !== readLong(tap))
-    warn("a long beyond 2^53 is rounded to the reader's float or double: read it as a long")
-  return nearest
 }
 
 /** The writer's plain number may have any unit. */

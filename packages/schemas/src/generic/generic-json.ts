@@ -1,6 +1,6 @@
 /** Decodes JSON without validating it. The writer's schema matters only if it has Kafka Connect's types. */
 import { isUtf8 } from 'node:buffer'
-import { getOrInsert, isObject, isSameNumber, readJson, setOwnValue, unsafeIntegerOf } from '@millrace/base'
+import { getOrInsert, isObject, isPrintedDouble, isSameNumber, readJson, setOwnValue, unsafeIntegerOf } from '@millrace/base'
 import { jsonSerde, type Warn } from '@millrace/client'
 import type { SchemaSource } from '@millrace/registry'
 import { ExactNumber } from '@millrace/schema-formats'
@@ -21,7 +21,18 @@ export function genericJsonDecoder(writer: SchemaSource, warn: Warn): PayloadDec
     )
   ) {
     const plain = jsonSerde(undefined, { bigNumbers: 'bigint' }, warn)
-    return (bytes, start) => plain.decode(utf8Of(bytes, start))
+    return (bytes, start) => {
+      const payload = utf8Of(bytes, start)
+      try {
+        return plain.decode(payload)
+      } catch (error) {
+        // This serde has no options, so a number that a double can't hold stays text.
+        if (!(error instanceof RangeError)) throw error
+        return readJson(payload.toString(), {
+          number: (text) => unsafeIntegerOf(text) ?? (isPrintedDouble(text) ? Number(text) : text),
+        })
+      }
+    }
   }
   const documents = new SchemaDocuments(writer)
   const converter = new ConnectJson(documents)

@@ -1,14 +1,13 @@
 import { posix } from 'node:path'
-import type { Warn } from '@millrace/client'
 import type { SchemaSource } from '@millrace/registry'
 import { SchemaDocuments } from '@millrace/schema-formats/json'
 import { declaredNameOf } from '../declared-name.ts'
 
 /**
- * A serde's `references` may be named as their `$ref`s are written. This warns if one of them then stands for different paths, such
+ * A serde's `references` may be named as their `$ref`s are written. This throws if one of them then stands for different paths, such
  * as `id.json` and `customer/id.json`, because one of those files was probably left out.
  */
-export function warnOfAmbiguousReferences(source: SchemaSource, warn: Warn): void {
+export function rejectAmbiguousReferences(source: SchemaSource): void {
   if (source.links !== undefined || source.imports.length < 2) return
   const withoutId = new Set(
     source.imports.flatMap(({ name, text }) => (declaredNameOf('JSON', text) === null ? name : [])),
@@ -22,8 +21,8 @@ export function warnOfAmbiguousReferences(source: SchemaSource, warn: Warn): voi
       const first = firstPaths.get(name) ?? path
       firstPaths.set(name, first)
       if (first !== path)
-        warn(
-          `the reference ${name} is used for both ${first} and ${path}: if these files differ, add each to references under its path`,
+        throw new TypeError(
+          `the reference ${name} is used for both ${first} and ${path}: add each to references under its path`,
         )
     }
 }

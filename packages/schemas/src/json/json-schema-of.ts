@@ -68,35 +68,36 @@ export function jsonSchemaOf(schema: StandardSchema, options: JsonSchemaOptions 
     const fieldPath = vendor === 'zod' ? findUnconvertibleField(jsonSchema) : ''
     throw new ConfigError(
       `this ${vendor} schema has no JSON Schema${fieldPath && ` for ${fieldPath}`}: ${messageOf(error).replace(/\.$/, '')}. Records hold the schema's input as JSON: ` +
-        'accept a string, a number or an array there, and transform it into a Date, a Map or a Set',
+        'accept a string, a number or an array there, and convert it, as z.coerce.date() and z.codec do',
     )
   }
 }
 
-/** Describes zod's bigints as integers. Older versions of zod ignore the callback, and would then accept every type. */
+/** Describes zod's bigints and coerced dates as they are stored. Older versions of zod ignore the callback, and would then accept every type. */
 function convert(vendor: string, converter: JsonSchemaConverter, libraryOptions: object): ConvertedSchema {
   try {
     return converter.input({ target: 'draft-07', libraryOptions })
   } catch (error) {
     if (vendor !== 'zod') throw error
-    let hasBigint = false
+    let hasJsonForm = false
     const unrepresentable = ({ zodSchema }: ZodConversion): object | 'throw' => {
-      const integer = integerSchemaOf(zodSchema)
-      hasBigint ||= integer !== undefined
-      return integer ?? 'throw'
+      const form = jsonFormOf(zodSchema)
+      hasJsonForm ||= form !== undefined
+      return form ?? 'throw'
     }
     const converted = converter.input({
       target: 'draft-07',
       libraryOptions: { ...libraryOptions, unrepresentable },
     })
-    if (hasBigint) return converted
+    if (hasJsonForm) return converted
     throw error
   }
 }
 
 /** A bigint's default is left out, because readers apply it themselves. */
-function integerSchemaOf({ _zod: { def } }: ZodSchema): object | undefined {
+function jsonFormOf({ _zod: { def } }: ZodSchema): object | undefined {
   if (def.type === 'bigint') return { type: 'integer' }
+  if (def.type === 'date' && def.coerce === true) return { type: 'string', format: 'date-time' }
   return typeof def.defaultValue === 'bigint' ? {} : undefined
 }
 
@@ -165,7 +166,7 @@ function findUnconvertibleField(converter: JsonSchemaConverter): string {
     path,
     zodSchema,
   }: ZodConversion & { path: readonly (string | number)[] }): string => {
-    if (integerSchemaOf(zodSchema) === undefined)
+    if (jsonFormOf(zodSchema) === undefined)
       fieldPath ??= path.filter((_, index) => path[index - 1] === 'properties').join('.')
     return 'any'
   }

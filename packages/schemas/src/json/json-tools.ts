@@ -2,7 +2,6 @@
 import { isUtf8 } from 'node:buffer'
 import { type Context, createContext, Script } from 'node:vm'
 import { messageOf, readJson, unsafeIntegerOf } from '@millrace/base'
-import { type Warn, warnProcess } from '@millrace/client'
 import { isJsonObject, type JsonValue, parseJson, printJson } from '@millrace/schema-formats'
 import { clipText, buildSchemaGraph } from '@millrace/schema-formats/json'
 import type { FormatTools } from '../payload-codec.ts'
@@ -22,11 +21,11 @@ export const jsonTools: FormatTools = {
     return minifyJson(bytes.subarray(start)).toString()
   },
 
-  jsonEncoder(writer, _message, warn = warnProcess) {
+  jsonEncoder(writer) {
     const root = buildSchemaGraph(writer)
     const validator = new JsonValidator(root)
     return (json) => {
-      const value = parseForEncoding(json, warn)
+      const value = parseForEncoding(json)
       const issue = runWithTimeout(() => validator.findIssue(root, value))
       if (issue !== null)
         throw new TypeError(`${clipText(issue.path.join('.')) || 'the value'}: ${issue.message}`)
@@ -74,18 +73,14 @@ function parse(json: string): unknown {
   }
 }
 
-/** The text is stored as it is, so this checks that the validated value is what all consumers will read from it. */
-function parseForEncoding(json: string, warn: Warn): unknown {
+/** The text is stored as it is, so this checks that the validated value is what consumers will read from it. */
+function parseForEncoding(json: string): unknown {
   if (!json.isWellFormed())
     throw new TypeError("the text has half of a surrogate pair, which UTF-8 can't encode")
   const value = parse(json)
   try {
     return readJson(json, {
       number: (text) => unsafeIntegerOf(text) ?? Number(text),
-      onDuplicateKey: (path) => {
-        const field = clipText(path.filter((step) => typeof step === 'string').join('.'))
-        warn(`${field}: the key occurs twice, and consumers may read either value`)
-      },
     })
   } catch (error) {
     // The text is valid JSON, so it is only past the exact reader's limits of nesting or digits.

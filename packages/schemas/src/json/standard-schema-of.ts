@@ -1,11 +1,11 @@
 /** Wraps a plain JSON Schema in the Standard Schema validator interface. */
 import { messageOf, stringifyExactJson } from '@millrace/base'
-import { ConfigError, type StandardSchema, type Warn, warnProcess } from '@millrace/client'
+import { ConfigError, type StandardSchema } from '@millrace/client'
 import type { SchemaSource } from '@millrace/registry'
 import { parseJson, printJson } from '@millrace/schema-formats'
 import { SchemaDocuments, buildSchemaGraph } from '@millrace/schema-formats/json'
 import type { LocalSchema } from '../payload-codec.ts'
-import { warnOfAmbiguousReferences } from './ambiguous-references.ts'
+import { rejectAmbiguousReferences } from './ambiguous-references.ts'
 import { JsonDefaults } from './json-defaults.ts'
 import type { RegistrableSchema } from './json-schema-of.ts'
 import { JsonValidator } from './json-validator.ts'
@@ -40,7 +40,6 @@ export interface PlainStandardSchema<T> extends StandardSchema<T> {
 export function standardSchemaOf<T = unknown>(
   jsonSchema: JsonSchemaDocument<T> | PlainSchema,
   references: Readonly<Record<string, PlainSchema>> = {},
-  warn: Warn = warnProcess,
 ): PlainStandardSchema<T> {
   try {
     const document = Object(jsonSchema) as Partial<JsonSchemaDocument<T>>
@@ -53,7 +52,7 @@ export function standardSchemaOf<T = unknown>(
       imports,
       links: document['~links'],
     }
-    warnOfAmbiguousReferences(source, warn)
+    rejectAmbiguousReferences(source)
     return compile(source)
   } catch (error) {
     throw new ConfigError(`the JSON Schema is not valid: ${messageOf(error)}`)

@@ -3,7 +3,6 @@
  * needed because a producer stores the value that it was given, not the validator's output. Unknown properties would otherwise
  * reach the topic, and could conflict with a later schema version that declares them with another type.
  */
-import type { Warn } from '@millrace/client'
 import { ownValue } from '@millrace/schema-formats'
 
 /** The subset of zod 4's API for library authors that this file uses. */
@@ -18,6 +17,7 @@ interface ZodDefinition extends Partial<
   readonly checks?: readonly ZodSchema[]
   readonly pattern?: RegExp
   readonly mode?: string
+  readonly coerce?: boolean
   readonly defaultValue?: unknown
   readonly shape?: Readonly<Record<string, ZodSchema>>
   readonly options?: readonly ZodSchema[]
@@ -28,10 +28,10 @@ const SCALARS = new Set('string number boolean null undefined literal enum templ
 const CONTAINERS = new Set(['object', 'record', 'array', 'tuple'])
 const unwrappedSchemas = new WeakMap<ZodSchema, ZodDefinition[]>()
 
-/** Returns a function that removes unknown keys and warns of them, without mutating its input. It is a no-op for non-zod schemas. */
-export function createKeyStripper(schema: object, warn: Warn): <T>(value: T) => T {
+/** Returns a function that removes unknown keys, without mutating its input. It is a no-op for non-zod schemas. */
+export function createKeyStripper(schema: object): <T>(value: T) => T {
   if (!('_zod' in schema)) return (value) => value
-  return <T>(value: T) => stripUnknownKeys([schema as ZodSchema], value, [], warn) as T
+  return <T>(value: T) => stripUnknownKeys([schema as ZodSchema], value, []) as T
 }
 
 /** Keeps each property that at least one of `schemas` declares or accepts. `path` has the keys that lead to `given`. */
@@ -39,7 +39,6 @@ function stripUnknownKeys(
   schemas: readonly ZodSchema[],
   given: unknown,
   path: string[],
-  warn: Warn,
 ): unknown {
   if (typeof given !== 'object' || given === null) return given
   const all = schemas.length === 1 ? unwrapSchema(schemas[0]!) : [...new Set(schemas.flatMap(unwrapSchema))]
@@ -58,7 +57,6 @@ function stripUnknownKeys(
             all.flatMap((each) => each.items?.[index] ?? each.rest ?? each.element ?? []),
             item,
             path,
-            warn,
           )
         : item,
     )
@@ -72,33 +70,30 @@ function stripUnknownKeys(
         all.flatMap((each) => propertySchemaOf(each, name) ?? []),
         item,
         path,
-        warn,
       )
       path.pop()
-    } else if (kept === undefined && item !== undefined)
-      warn(`${[...path, name].join('.')} of a JSON record is not in its schema, and is not stored`)
+    }
     if (kept === item) continue
     copy ??= { ...value }
     copy[name] = kept
   }
   if (copy === undefined) return given
-  if (Object.getPrototypeOf(value) !== Object.prototype) warnOfInherited(all, value, path, warn)
+  if (Object.getPrototypeOf(value) !== Object.prototype) rejectInherited(all, value, path)
   return copy
 }
 
-/** The encoder warns of these too, but it only gets the copy, which lacks the prototype. */
-function warnOfInherited(
+/** The encoder rejects these too, but it only gets the copy, which lacks the prototype. */
+function rejectInherited(
   all: readonly ZodDefinition[],
   value: object,
   path: readonly string[],
-  warn: Warn,
 ): void {
   for (const { shape } of all)
     for (const name in shape) {
       const item: unknown = Object.hasOwn(value, name) ? undefined : Reflect.get(value, name)
       if (item !== undefined && typeof item !== 'function')
-        warn(
-          `${[...path, name].join('.')} of a JSON record is a getter or is inherited, and only own properties are stored`,
+        throw new TypeError(
+          `${[...path, name].join('.')}: it is a getter or is inherited, and JSON would lose it. Give the class a toJSON method`,
         )
     }
 }

@@ -22,7 +22,7 @@ import {
 } from '@millrace/schema-formats'
 import { parseScaledInteger } from '../avro/decimal.ts'
 import { parseTimestamp, formatTimestamp } from '../avro/iso-time.ts'
-import { describeFloat, type FloatKind, roundingOfText, roundingWarning } from '../float-rounding.ts'
+import { describeFloat, type FloatKind, roundingOfText } from '../float-rounding.ts'
 import { integerTypeOf } from './message-shape.ts'
 import { wrongTypeError } from './scalar-check.ts'
 
@@ -40,7 +40,6 @@ const NON_FINITE = /^(?:NaN|-?Infinity)$/
 const fieldsByKey = new WeakMap<DescMessage, Map<string, DescField>>()
 
 export class JsonToProtobuf {
-  readonly warnings: string[] = []
   /** Whether the JSON has an `Any` that protobuf-es can't keep in the standard mapping. Then it must be converted again. */
   needsOpaqueAny = false
   readonly #registry: Registry
@@ -130,7 +129,6 @@ export class JsonToProtobuf {
     const text = numberText(json)
     const rounding = DECIMAL.test(text) ? roundingOfText(text, kind) : fail(at, 'a number')
     if (rounding === 'rejected') fail(at, describeFloat(kind))
-    if (rounding === 'rounded') this.warnings.push(roundingWarning(at.toString(), kind))
     return Number(json)
   }
 

@@ -5,10 +5,8 @@
 import { type DescField, type DescMessage, type DescOneof, ScalarType } from '@bufbuild/protobuf'
 import { FeatureSet_FieldPresence } from '@bufbuild/protobuf/wkt'
 import { getOrInsert } from '@millrace/base'
-import type { Warn } from '@millrace/client'
 import { SCHEMA_LIMITS } from '@millrace/registry'
-import { inheritedEntryCheck } from '../inherited-entries.ts'
-import { UnknownProperties } from '../unknown-properties.ts'
+import { findInheritedEntry, unknownPropertyFinder, unknownPropertyRemedy } from '../unknown-properties.ts'
 import { isJsonStructField, scalarTypeOf } from './message-shape.ts'
 import { checkMapKey, checkText, enumCheck, scalarCheck, wrongTypeError } from './scalar-check.ts'
 
@@ -25,18 +23,13 @@ const WELL_KNOWN_HINTS = new Map([
 ])
 
 /** The check throws an error that names the field. */
-export function messageCheck(message: DescMessage, warn: Warn): (value: unknown) => void {
-  const check = new CheckFactory(warn).messageCheck(message, message)
+export function messageCheck(message: DescMessage): (value: unknown) => void {
+  const check = new CheckFactory().messageCheck(message, message)
   return (value) => check(value, 0)
 }
 
 class CheckFactory {
-  readonly #warn: Warn
   readonly #memberChecks = new Map<DescMessage, Check<Properties>>()
-
-  constructor(warn: Warn) {
-    this.#warn = warn
-  }
 
   messageCheck(message: DescMessage, location: DescField | DescMessage): Check {
     const { typeName, members } = message
@@ -57,30 +50,17 @@ class CheckFactory {
 
   #membersCheck(message: DescMessage): Check<Properties> {
     const { members, typeName } = message
-    const known = members.map((member) => ({
-      name: member.localName,
-      otherNames: (member.kind === 'oneof' ? member.fields : [member]).flatMap(({ name, jsonName }) => [
-        name,
-        jsonName,
-      ]),
-    }))
-    const unknown = new UnknownProperties(
-      typeName,
-      [...known, { name: '$typeName' }, { name: '$unknown' }],
-      this.#warn,
-    )
     const checks = members.map((member) => this.#memberCheck(member))
     const names = members.map(({ localName }) => localName)
     const oneofFields = message.fields.filter(({ oneof, localName }) => oneof && !names.includes(localName))
+    const findUnknown = unknownPropertyFinder([...names, '$typeName', '$unknown'])
     return (value, depth) => {
       for (const field of oneofFields) checkNotBesideOneof(field, value)
-      const misspelling = unknown.findMisspelling(value)
-      if (misspelling !== undefined)
-        throw new TypeError(
-          `message ${typeName} has no property ${misspelling.key}; did you mean ${misspelling.meant}?`,
-        )
+      const unknown = findUnknown(value)
+      if (unknown !== undefined)
+        throw new TypeError(`message ${typeName} has no property ${unknown}; ${unknownPropertyRemedy(unknown, names)}`)
       if (value.$unknown !== undefined && value.$typeName === undefined)
-        this.#warn(`the $unknown fields of ${typeName} are stored only if the value has its $typeName`)
+        throw new TypeError(`message ${typeName} would lose its $unknown fields: keep its $typeName, or remove $unknown`)
       for (let index = 0; index < names.length; index++) {
         const held = value[names[index]!]
         if (held !== undefined && held !== null) checks[index]!(held, depth)
@@ -99,10 +79,9 @@ class CheckFactory {
         for (const item of list) check(item, depth)
       }
     if (member.fieldKind !== 'map') return check
-    const checkInherited = inheritedEntryCheck(member.toString(), this.#warn)
     return (map, depth) => {
       if (!isObject(map)) throw wrongTypeError(member, 'a plain object')
-      checkInherited(map)
+      checkOwnEntries(member, map)
       for (const key of Object.keys(map)) {
         checkMapKey(member, key)
         check(map[key], depth)
@@ -129,13 +108,12 @@ class CheckFactory {
 
   #valueCheck(field: DescField): Check {
     const scalar = scalarTypeOf(field)
-    if (scalar !== undefined) return scalarCheck(field, scalar, this.#warn)
+    if (scalar !== undefined) return scalarCheck(field, scalar)
     if (field.enum !== undefined) return enumCheck(field, field.enum)
     if (!isJsonStructField(field)) return this.messageCheck(field.message!, field)
-    const checkInherited = inheritedEntryCheck(field.toString(), this.#warn)
     return (value, depth) => {
       if (!isObject(value)) throw wrongTypeError(field, 'a plain object')
-      this.#checkStructValue(field, value, depth, checkInherited)
+      this.#checkStructValue(field, value, depth)
     }
   }
 
@@ -144,26 +122,27 @@ class CheckFactory {
     field: DescField,
     value: unknown,
     depth: number,
-    checkInherited: (map: object) => void,
   ): void {
     const isContainer = Array.isArray(value) || isObject(value)
     if (depth + Number(isContainer) > SCHEMA_LIMITS.depthMax) throw tooDeepError(field)
     if (Array.isArray(value))
-      for (const item of value) this.#checkStructValue(field, item, depth + 2, checkInherited)
+      for (const item of value) this.#checkStructValue(field, item, depth + 2)
     else if (isObject(value)) {
-      checkInherited(value)
+      checkOwnEntries(field, value)
       for (const key of Object.keys(value)) {
         checkText(field, key)
-        this.#checkStructValue(field, value[key], depth + 2, checkInherited)
+        this.#checkStructValue(field, value[key], depth + 2)
       }
     } else if (typeof value === 'string') checkText(field, value)
-    else if (value === undefined)
-      this.#warn(
-        `${field.toString()} contains undefined, which consumers get as null: leave the property out`,
-      )
+    else if (value === undefined) throw wrongTypeError(field, 'plain JSON, without undefined')
     else if (value !== null && typeof value !== 'number' && typeof value !== 'boolean')
       throw wrongTypeError(field, 'plain JSON')
   }
+}
+
+function checkOwnEntries(field: DescField, map: object): void {
+  const problem = findInheritedEntry(map)
+  if (problem !== undefined) throw new TypeError(`${field.toString()}: ${problem}`)
 }
 
 /** Other libraries take a oneof's fields as properties of the message, but protobuf-es drops them. */

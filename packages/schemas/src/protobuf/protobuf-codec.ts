@@ -8,7 +8,7 @@ import {
   ScalarType,
   toBinary,
 } from '@bufbuild/protobuf'
-import { ConfigError, type Warn, warnProcess } from '@millrace/client'
+import { ConfigError } from '@millrace/client'
 import type { SchemaSource } from '@millrace/registry'
 import {
   checkWireFormat,
@@ -35,13 +35,12 @@ const localSchemas = new WeakMap<DescFile, LocalSchema>()
 /** @throws ConfigError */
 export function protobufCodec<Desc extends DescMessage>(
   message: Desc,
-  warn: Warn = warnProcess,
 ): PayloadCodec<MessageShape<Desc>, MessageInitShape<Desc>> {
   if ((message as Partial<DescMessage> | undefined)?.kind !== 'message')
     throw new ConfigError(
       "protobuf() takes a message's schema from @bufbuild/protobuf 2, such as OrderSchema",
     )
-  const check = messageCheck(message, warn)
+  const check = messageCheck(message)
   let indexes: Uint8Array | undefined
   return {
     schema: localSchemaOf(message.file),
@@ -52,7 +51,7 @@ export function protobufCodec<Desc extends DescMessage>(
       check(value)
       return Buffer.concat([prefix, indexes, toBinary(message, create(message, value))])
     },
-    decoderFor: (writer) => createDecoder(message, writer, warn),
+    decoderFor: (writer) => createDecoder(message, writer),
   }
 }
 
@@ -72,7 +71,6 @@ function localSchemaOf(file: DescFile): LocalSchema {
 function createDecoder<Desc extends DescMessage>(
   reader: Desc,
   source: SchemaSource,
-  warn: Warn,
 ): PayloadDecoder<MessageShape<Desc>> {
   const { desc: file, registry } = loadProto(source)
   const writer = registry.getMessage(reader.typeName)
@@ -85,7 +83,7 @@ function createDecoder<Desc extends DescMessage>(
   const indexes = new MessageIndexes(file, writer)
   const expectedIndexes = indexes.unambiguousIndexesOf(writer)
   const uncheckedBytesMax = uncheckedBytesMaxOf(writer, reader)
-  const checkReadable = readerCheck(writer, reader, warn)
+  const checkReadable = readerCheck(writer, reader)
   const decode = textValidatingDecoder(reader)
   // Decoded `bytes` fields share memory with the input, so decode from a copy if there are any. Otherwise a handler that modifies
   // such a field would change the record that is later retried or sent to a dead-letter topic.

@@ -11,7 +11,7 @@ import { type Warn, warnProcess } from '@millrace/client'
 import type { SchemaSource } from '@millrace/registry'
 import { ExactNumber, type JsonValue as ExactJson, printJson } from '@millrace/schema-formats'
 import { checkWireFormat, loadProto } from '@millrace/schema-formats/protobuf'
-import { parseJsonInput, withoutRepeats } from '../json-input-text.ts'
+import { parseJsonInput } from '../json-input-text.ts'
 import type { PayloadDecoder } from '../payload-codec.ts'
 import { ANY_TYPE_NAME, JsonToProtobuf } from './json-input.ts'
 import { MessageIndexes } from './message-indexes.ts'
@@ -66,12 +66,10 @@ export function findMessage(loaded: ReturnType<typeof loadProto>, name?: string)
 export function jsonEncoder(
   writer: SchemaSource,
   name?: string,
-  warn: Warn = warnProcess,
 ): (json: string) => Uint8Array {
   const loaded = loadProto(writer)
   const message = findMessage(loaded, name)
   const indexes = new MessageIndexes(loaded.desc).indexesToWrite(message)
-  const warnOnce = withoutRepeats(warn)
   let opaque: FileRegistry | undefined
   return (text) => {
     const given = parseJsonInput(text)
@@ -83,9 +81,7 @@ export function jsonEncoder(
       json = new JsonToProtobuf(loaded.registry, registry).convertMessage(message, given, message)
     }
     const type = registry.getMessage(message.typeName) ?? message
-    const payload = Buffer.concat([indexes, toBinary(type, fromJson(type, json, { registry }))])
-    for (const warning of input.warnings) warnOnce(warning)
-    return payload
+    return Buffer.concat([indexes, toBinary(type, fromJson(type, json, { registry }))])
   }
 }
 

@@ -7,7 +7,6 @@ import { type DescEnum, type DescField, type DescMessage, fromBinary, ScalarType
 import { reflect, type ReflectList, type ReflectMap, type ReflectMessage } from '@bufbuild/protobuf/reflect'
 import { FeatureSet_FieldPresence } from '@bufbuild/protobuf/wkt'
 import { getOrInsert } from '@millrace/base'
-import type { Warn } from '@millrace/client'
 import { integerTypeOf } from './message-shape.ts'
 
 type Check<T = unknown> = (value: T) => void
@@ -20,17 +19,17 @@ interface MessagePair {
   readonly parents: { readonly pair: MessagePair; readonly field: DescField }[]
 }
 
-/** Returns null if the reader gets every value of the writer right. Warns of the differences that may be deliberate. */
-export function readerCheck(writer: DescMessage, reader: DescMessage, warn: Warn): Check<Uint8Array> | null {
+/** Returns null if the reader gets every value of the writer right. */
+export function readerCheck(writer: DescMessage, reader: DescMessage): Check<Uint8Array> | null {
   const root: MessagePair = { writer, reader, checks: [], parents: [] }
   const pairs = new Map([[`${writer.typeName} ${reader.typeName}`, root]])
   for (const pair of pairs.values()) {
     const byNumber = new Map(pair.reader.fields.map((field) => [field.number, field]))
-    pair.checks.push(...numberChecks(pair, byNumber, warn), ...oneofChecks(pair, byNumber))
+    pair.checks.push(...numberChecks(pair, byNumber), ...oneofChecks(pair, byNumber))
     for (const field of pair.writer.fields) {
       const other = byNumber.get(field.number)
       if (other === undefined) continue
-      pair.checks.push(...fieldChecks(field, other, warn))
+      pair.checks.push(...fieldChecks(field, other))
       if (field.message === undefined || other.message === undefined || isMap(field) !== isMap(other))
         continue
       const child = { writer: field.message, reader: other.message, checks: [], parents: [] }
@@ -58,7 +57,6 @@ function runChecks({ checks }: MessagePair, message: ReflectMessage): void {
 function numberChecks(
   { writer, reader }: MessagePair,
   byNumber: ReadonlyMap<number, DescField>,
-  warn: Warn,
 ): Check<ReflectMessage>[] {
   const [written, read] = [writer, reader].map(
     ({ fields }) => new Map(fields.map((field) => [field.name, field])),
@@ -73,10 +71,7 @@ function numberChecks(
     const problem = `${field.toString()} was written with the number ${field.number}, which the reader's schema ${effect}`
     return [{ field, isShifted, problem }]
   })
-  if (!moved.some(({ isShifted }) => isShifted)) {
-    for (const { problem } of moved) warn(problem)
-    return []
-  }
+  if (!moved.some(({ isShifted }) => isShifted)) return []
   return moved.map(({ field, problem }) => (message) => {
     if (message.isSet(field)) throw new Error(problem)
   })
@@ -103,7 +98,7 @@ function oneofChecks(
     })
 }
 
-function fieldChecks(writer: DescField, reader: DescField, warn: Warn): Check<ReflectMessage>[] {
+function fieldChecks(writer: DescField, reader: DescField): Check<ReflectMessage>[] {
   const checks: Check<ReflectMessage>[] = []
   const require =
     (fits: (value: unknown) => boolean, from: string, to: string): Check =>
@@ -128,13 +123,6 @@ function fieldChecks(writer: DescField, reader: DescField, warn: Warn): Check<Re
   }
   const fits = writer.enum && reader.enum ? enumFit(writer.enum, reader.enum) : valueFit(writer, reader)
   if (fits) checks.push(eachValue(writer, require(fits, typeNameOf(writer), typeNameOf(reader))))
-  if (reader.enum?.open === false && !isRepeated(reader)) {
-    const numbers = new Set(reader.enum.values.map(({ number }) => number))
-    if (writer.enum?.values.every(({ number }) => numbers.has(number)) !== true)
-      warn(
-        `${reader.toString()} is read as unset if a record has a value that the reader's ${reader.enum.name} lacks`,
-      )
-  }
   return checks
 }
 

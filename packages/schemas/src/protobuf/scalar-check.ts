@@ -1,20 +1,13 @@
 /** Checks the scalars, enums and map keys of a program's message. protobuf-es checks the ranges of integers. */
 import { type DescEnum, type DescField, ScalarType } from '@bufbuild/protobuf'
-import type { Warn } from '@millrace/client'
-import {
-  describeFloat,
-  type FloatKind,
-  roundingOfText,
-  roundingToFloat,
-  roundingWarning,
-} from '../float-rounding.ts'
+import { describeFloat, type FloatKind } from '../float-rounding.ts'
 import { integerTypeOf } from './message-shape.ts'
 
 type Check = (value: unknown) => void
 
 const DIGITS = /^-?\d{1,20}$/
 
-export function scalarCheck(field: DescField, scalar: ScalarType, warn: Warn): Check {
+export function scalarCheck(field: DescField, scalar: ScalarType): Check {
   if (scalar === ScalarType.STRING) return (value) => checkText(field, value)
   if (scalar === ScalarType.BOOL)
     return (value) => {
@@ -25,9 +18,9 @@ export function scalarCheck(field: DescField, scalar: ScalarType, warn: Warn): C
       if (!ArrayBuffer.isView(value) || (value as Uint8Array).BYTES_PER_ELEMENT !== 1)
         throw wrongTypeError(field, 'a Uint8Array')
     }
-  if (scalar === ScalarType.FLOAT) return floatCheck(field, 'float', warn)
-  if (scalar === ScalarType.DOUBLE) return floatCheck(field, 'double', warn)
-  return integerTypeOf(scalar)!.bits === 64 ? longCheck(field, warn) : (value) => checkNumeric(field, value)
+  if (scalar === ScalarType.FLOAT) return floatCheck(field, 'float')
+  if (scalar === ScalarType.DOUBLE) return floatCheck(field, 'double')
+  return integerTypeOf(scalar)!.bits === 64 ? longCheck(field) : (value) => checkNumeric(field, value)
 }
 
 /** A consumer takes a number that a closed enum lacks for an unset field. */
@@ -60,29 +53,21 @@ export function wrongTypeError(location: { toString(): string }, expected: strin
   return new TypeError(`${location.toString()} must be ${expected}`)
 }
 
-function floatCheck(field: DescField, kind: FloatKind, warn: Warn): Check {
-  let hasWarned = false
+function floatCheck(field: DescField, kind: FloatKind): Check {
   return (value) => {
     checkNumeric(field, value)
-    if (kind === 'double' && typeof value === 'number') return
-    const rounding = typeof value === 'number' ? roundingToFloat(value) : roundingOfText(String(value), kind)
-    if (rounding === 'rejected') throw wrongTypeError(field, describeFloat(kind))
-    if (rounding === 'exact' || hasWarned) return
-    hasWarned = true
-    warn(roundingWarning(field.toString(), kind))
+    const stored = kind === 'float' ? Math.fround(Number(value)) : Number(value)
+    if (!Number.isFinite(stored) && (typeof value !== 'number' || Number.isFinite(value)))
+      throw wrongTypeError(field, describeFloat(kind))
   }
 }
 
-/** A number beyond 2^53 may have lost digits already. That may not matter, as in `Date.now() * 1e6`. */
-function longCheck(field: DescField, warn: Warn): Check {
-  let hasWarned = false
+/** A number beyond 2^53 may have lost digits already. */
+function longCheck(field: DescField): Check {
   return (value) => {
     checkNumeric(field, value)
-    if (typeof value !== 'number' || Number.isSafeInteger(value)) return
-    if (!Number.isInteger(value)) throw wrongTypeError(field, 'a bigint or a safe integer')
-    if (!hasWarned)
-      warn(`${field.toString()} got a number beyond 2^53, whose last digits are inexact: use a bigint`)
-    hasWarned = true
+    if (typeof value === 'number' && !Number.isSafeInteger(value))
+      throw wrongTypeError(field, 'a bigint or a safe integer')
   }
 }
 

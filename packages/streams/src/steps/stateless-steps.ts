@@ -1,6 +1,6 @@
 /** The steps that keep no state. */
 import { MESSAGE_MARK } from '@millrace/base'
-import { ConfigError, isPlainJsonSerde, json, raw, topic } from '@millrace/client'
+import { ConfigError, isPlainJsonSerde, json, raw, registrationOf, topic } from '@millrace/client'
 import type { Topic } from '@millrace/client'
 import type { MessageHeader } from '@millrace/reader'
 import { Envelope } from './envelope.ts'
@@ -85,6 +85,10 @@ export class SinkStep extends Step {
     if (typeof given?.name !== 'string' || given.value === undefined)
       throw new ConfigError(
         "to must be the topic for the results, such as topic('delays', { key: string(), value: json() })",
+      )
+    if ((registrationOf(given.value) ?? given.value.validation)?.isOneWay?.() === true)
+      throw new ConfigError(
+        `a pipeline can't write to topic ${given.name}, because its schema has a transform, which would convert each value again. Use z.codec, or a schema that only validates`,
       )
     this.writesJson = isPlainJsonSerde(given.value)
     const key = keepsKeyBytes ? raw() : (given.key ?? raw())
