@@ -9,6 +9,8 @@ it.each([
   [numbers, { value: 1 }, 'value for topic flights: expected a string, bytes or null, got number'],
   ['flights', { value: 'x', headers: [[1, 'x']] }, 'header 1 for topic flights: its name must be a string'],
   ['flights', { value: 'x', headers: { a: 1 } }, 'header a for topic flights: expected a string'],
+  ['flights', { value: 'x', headers: { a: '\uD83D' } }, 'header a for topic flights: the string has half'],
+  ['flights', { key: '\uD83D', value: 'x' }, 'key for topic flights: the string has half'],
   ['flights', { value: 'x', timestamp: 1.5 }, 'the timestamp must be milliseconds'],
   ['flights', { value: 'x', timestamp: new Date(NaN) }, 'the timestamp must be milliseconds'],
   ['flights', { value: 'x', partition: 0.5 }, 'the partition must be 0 or greater'],

@@ -114,16 +114,10 @@ test('an edit keeps the Protobuf message and the id in the header', async () => 
   expect(encoder?.encode('{"b":6}')).toEqual(Buffer.of(8, 6))
 })
 
-test.each([
-  ['a field that its schema lacks', Buffer.of(8, 5, 16, 7), [expect.stringContaining('field 2 of B')]],
-  ['only known fields', Buffer.of(8, 5), []],
-  ['corrupt bytes', Buffer.of(10, 99), []],
-])('an edit of a Protobuf record with %s warns of what it loses', async (_name, value, expected) => {
-  const warnings: string[] = []
-  const header = { key: '__value_schema_id', value: Buffer.of(1, ...Buffer.alloc(16, 7), 2, 2) }
-  const { schemas } = rig((warning) => warnings.push(warning))
-  const encoder = await schemas.encoderForRecord('a', { key: null, value, headers: [header] }, 'value')
-  expect(warnings).toEqual([])
-  for (let count = 0; count < 2; count++) expect(encoder?.encode('{"b":6}')).toEqual(Buffer.of(8, 6))
-  expect(warnings).toEqual(expected)
+test('an edit of a Protobuf record is rejected only if it would lose a field that the schema lacks', async () => {
+  const headers = [{ key: '__value_schema_id', value: Buffer.of(1, ...Buffer.alloc(16, 7), 2, 2) }]
+  const edit = async (value: Buffer): Promise<unknown> =>
+    (await rig().schemas.encoderForRecord('a', { key: null, value, headers }, 'value'))?.encode('{"b":6}')
+  await expect(edit(Buffer.of(8, 5, 16, 7))).rejects.toThrow('field 2 of B')
+  for (const value of [Buffer.of(8, 5), Buffer.of(10, 99)]) expect(await edit(value)).toEqual(Buffer.of(8, 6))
 })

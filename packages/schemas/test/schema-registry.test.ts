@@ -119,13 +119,13 @@ it('an asynchronous validator runs in both directions, and a URL is not used in 
     const schema = z
       .string()
       .refine((text) => Promise.resolve(text !== ''))
-      .transform((text) => text.length)
-    const lengths = topic('in', {
+      .trim()
+    const names = topic('in', {
       value: nullable(new SchemaRegistry({ url: 'http://registry.invalid' }).json(schema)),
     })
-    await expect(producer.send(lengths, { value: '' })).rejects.toMatchObject({ code: 'ENCODE' })
-    await producer.sendMany(lengths, [{ value: 'äbc' }, { value: null }])
-    expect(await sim.records(lengths)).toMatchObject([{ value: 3 }, { value: null }])
+    await expect(producer.send(names, { value: '' })).rejects.toMatchObject({ code: 'ENCODE' })
+    await producer.sendMany(names, [{ value: ' äbc' }, { value: null }])
+    expect(await sim.records(names)).toMatchObject([{ value: 'äbc' }, { value: null }])
     expect(warnings).toEqual([])
   }))
 
@@ -198,13 +198,12 @@ it("unknown options are warned of in the client's log, with our names", () =>
     ])
   }))
 
-it('a reference that stands for two paths is warned of', () =>
-  withRig(async ({ producer, warnings }) => {
-    const references = { 'id.json': {}, 'customer/customer.json': { $ref: 'id.json' } }
-    const schema = { allOf: [{ $ref: 'id.json' }, { $ref: 'customer/customer.json' }] }
-    await producer.send(topic('in', { value: registry.json(schema, { references }) }), { value: 1 })
-    expect(warnings).toEqual([expect.stringContaining('used for both id.json and customer/id.json')])
-  }))
+it('a reference that stands for two paths is rejected', () => {
+  const references = { 'id.json': {}, 'customer/customer.json': { $ref: 'id.json' } }
+  const schema = { allOf: [{ $ref: 'id.json' }, { $ref: 'customer/customer.json' }] }
+  expect(() => registry.json(schema, { references })).toThrow('used for both id.json and customer/id.json')
+  expect(() => registry.json(schema, { references: { ...references, 'customer/id.json': {} } })).not.toThrow()
+})
 
 it('a send that may not register an import names the remedy', () =>
   withRig(async ({ fake, producer }) => {

@@ -14,11 +14,9 @@ const ID = 1_234_567_890_123_456_789n
 const AMBIGUOUS_ID = 1_152_921_504_606_847_000n
 const RUNS = { numRuns: runs(20_000, 300) }
 
-/** A serde that is past its first records, which get a full check anyway. */
 function rig(schema?: StandardSchema, options: JsonOptions = {}) {
   const warnings: string[] = []
   const serde = jsonSerde(schema, options, (warning) => warnings.push(warning))
-  for (let count = 0; count < 100; count += 1) assert.ok(attempt(() => serde.decode(Buffer.from('{}'))))
   const read = (text: string | Buffer): unknown => serde.decode(Buffer.from(text))
   return { serde, warnings, read }
 }
@@ -36,32 +34,27 @@ function roundTrip<T>(serde: Serde<T>, value: T): T {
 }
 
 describe('reading', () => {
-  it("a state store's wrapped value stays as it is, with a warning that says how to read it", () => {
-    const text = '{"$millrace.value":"1970-01-01T00:00:01.000Z","$millrace.types":[["Date",[]]]}'
-    const warnings: string[] = []
-    const serde = jsonSerde(undefined, {}, (warning) => warnings.push(warning))
-    expect(serde.decode(Buffer.from(text))).toEqual(JSON.parse(text))
-    expect(warnings).toEqual([expect.stringContaining("Read value['$millrace.value']")])
-  })
-
-  it('a record that is too deep to check only fails if the serde has asked for exact numbers', () => {
-    const text = `${'['.repeat(1001)}${ID}${']'.repeat(1001)}`
-    const { read, warnings } = rig()
-    expect(JSON.stringify(read(text))).toBe(JSON.stringify(JSON.parse(text)))
-    expect(warnings).toEqual([expect.stringContaining('may be rounded')])
-    expect(() => rig(undefined, { bigNumbers: 'bigint' }).read(text)).toThrow("can't be checked")
-  })
-
-  it('an integer that a number would change is a bigint, with a warning that names its field', () => {
-    const { read, warnings } = rig()
+  it('an integer that a number would change is a bigint, at any depth', () => {
+    const { read } = rig()
     expect(read(`{"items":[{"id": -${ID}}],"n":1}`)).toEqual({ items: [{ id: -ID }], n: 1 })
     expect(read(`${ID}`)).toBe(ID)
-    expect(warnings[0]).toMatch(/^items\.\*\.id .* bigint/)
+    expect((read(`${'['.repeat(1001)}${ID}${']'.repeat(1001)}`) as unknown[]).flat(Infinity)).toEqual([ID])
+  })
+
+  it('a large id changes neither the strings around it, nor which texts are valid', () => {
+    const { read } = rig()
+    const others = [`a", ${ID}, "\\`, ['\0', '1'], ['\0\0', '1']]
+    expect(read(`[${JSON.stringify(others)},${ID}]`)).toEqual([others, ID])
+    for (const text of [`{"a":1,${ID}:1}`, `[0${ID}]`, `[${ID}.]`, `[--${ID}]`, `[${ID},`, `[${ID}e]`])
+      expect(() => read(text)).toThrow(SyntaxError)
   })
 
   it.each([
     '1e21',
     '1e+300',
+    '4.9E-324',
+    '2.82879384806159008E17',
+    '9876543210.1234567',
     String(2 ** 60),
     '0.30000000000000004',
     '0.10000000000000001',
@@ -74,48 +67,43 @@ describe('reading', () => {
     expect([read(`{"a":${text}}`), warnings]).toEqual([{ a: JSON.parse(text) }, []])
   })
 
-  it.each(['99999999999999.99', '-12345678901234567.89', '0.1234567890123456789', '1e-400'])(
-    '%s is rounded with a warning, or read as text',
+  it.each(['-12345678901234567.89', '0.1234567890123456789', '1e-400', `0.${'0'.repeat(400)}1`, '-1.5E+400'])(
+    "a number that a double can't hold is rejected, unless an option or the schema says otherwise (%#)",
     (text) => {
-      const { read, warnings } = rig()
-      expect(read(`{"sum":${text}}`)).toEqual({ sum: Number(text) })
-      expect(warnings).toEqual([expect.stringMatching(/^sum .* rounded.*bigNumbers: 'string'/)])
-      expect(rig(undefined, { bigNumbers: 'string' }).read(`[${text}]`)).toEqual([text])
+      const stored = `{"sum":${text},"n":1}`
+      const sums = [z.number(), z.coerce.string(), z.number().catch(0)]
+      const moved = z.any().transform(({ sum }) => ({ euros: sum / 100 }))
+      for (const schema of [undefined, moved, ...sums.map((sum) => z.object({ sum }))])
+        expect(() => rig(schema).read(stored)).toThrow(/^(?:sum|euros): .*bigNumbers: 'string'/)
+      expect(rig(undefined, { bigNumbers: 'string' }).read(stored)).toEqual({ sum: text, n: 1 })
+      expect(rig(undefined, { bigNumbers: 'round' }).read(stored)).toEqual(JSON.parse(stored))
+      expect(rig(z.object({ n: z.int() })).read(stored)).toEqual({ n: 1 })
     },
   )
 
-  it('a number beyond the doubles is rejected, unless the schema removes it', () => {
-    for (const text of ['1e400', '-1.5E+400'])
-      expect(() => rig().read(`{"a":[${text}]}`)).toThrow('a.0: the number is too large')
-    expect(rig(z.object({ b: z.int() })).read('{"a":1e400,"b":1}')).toEqual({ b: 1 })
+  it("bigNumbers: 'string' checks every record", () => {
+    const { read } = rig(undefined, { bigNumbers: 'string' })
+    for (let count = 0; count < 200; count += 1)
+      assert.deepEqual(read('[9876543210.1234567,0.5]'), ['9876543210.1234567', 0.5])
   })
 
-  it('invalid UTF-8 is rejected in a declared field, and otherwise warned of', () => {
+  it('invalid UTF-8 is rejected, unless the schema removes it', () => {
     const stored = Buffer.from('{"name":"Zoë","n":1}', 'latin1')
-    expect(() => rig(z.object({ name: z.string() })).read(stored)).toThrow(
-      'name: the text is not valid UTF-8',
-    )
+    for (const schema of [undefined, z.object({ name: z.string() })])
+      expect(() => rig(schema).read(stored)).toThrow('name: the text is not valid UTF-8')
     expect(rig(z.object({ n: z.int() })).read(stored)).toEqual({ n: 1 })
-    const { read, warnings } = rig()
-    read('{"name":"\uFFFD"}')
-    read(stored)
-    expect(warnings).toEqual([expect.stringMatching(/^name .* not valid UTF-8/)])
+    expect(rig().read('"\uFFFD"')).toBe('\uFFFD')
   })
 
-  it('a duplicate key is warned of, and __proto__ is an ordinary key', () => {
-    const warnings: string[] = []
-    const text = '{"a":{"b":1,"b":2},"__proto__":{"c":3}}'
-    const value = jsonSerde(undefined, {}, (warning) => warnings.push(warning)).decode(Buffer.from(text))
-    assert.deepEqual(value, JSON.parse(text))
-    expect(warnings).toEqual([expect.stringContaining('the key a.b twice')])
+  it('a repeated key keeps its last value, and __proto__ is an ordinary key', () => {
+    const value = rig().read(`{"a":${ID},"a":2,"__proto__":${ID}}`) as object
+    expect(Object.entries(value)).toEqual([['a', 2], ['__proto__', ID]])
   })
 
-  it('warns if the schema itself turns a large id into a number', () => {
-    const { read, warnings } = rig(z.object({ id: z.coerce.number() }))
-    read(`{"id":${2n ** 60n}}`)
-    expect(warnings).toEqual([])
-    read(`{"id":${ID}}`)
-    expect(warnings).toEqual([expect.stringMatching(/^id .*changes it to a number/)])
+  it('a schema must not round a large id', () => {
+    const { read } = rig(z.object({ id: z.coerce.number() }))
+    expect(read(`{"id":${2n ** 60n}}`)).toEqual({ id: 2 ** 60 })
+    expect(() => read(`{"id":${ID}}`)).toThrow('id: the schema rounds this integer')
   })
 
   it('a number in the schema rejects a large id and names the remedies', () => {
@@ -256,7 +244,7 @@ describe('writing', () => {
     expect(() => typed.serde.encode({ n: 1, extra: new Set([1]) })).toThrow('extra: ')
     const lenient = rig(undefined, { allowNaN: true })
     expect(lenient.serde.encode([NaN])).toBe('[null]')
-    expect([typed.warnings.length, lenient.warnings.length]).toEqual([1, 1])
+    expect([new Set(typed.warnings).size, lenient.warnings.length]).toEqual([1, 1])
   })
 })
 
@@ -274,16 +262,19 @@ describe('round trips', () => {
     expect(warnings).toEqual([])
   })
 
-  it('the digits of any number are kept, or its field is named', () => {
-    const number = fc.stringMatching(/^-?[1-9]\d{10,24}(\.\d{0,8}[1-9])?$/)
+  it('a number keeps its digits as text, and by default unless it may be a printed double', () => {
+    const number = fc.stringMatching(/^-?[1-9]\d{0,24}(\.\d{0,18}[1-9])?$/, { size: 'medium' })
     fc.assert(
       fc.property(number, fc.nat(20), (text, padding) => {
-        const { read, warnings } = rig()
-        const { sum } = read(`{"pad":"${'x'.repeat(padding)}","sum":${text}}`) as { sum: number | bigint }
+        const stored = `["${'x'.repeat(padding)}",${text}]`
+        const print = (sum: unknown): string =>
+          typeof sum === 'number' && Math.abs(sum) >= 1e21 ? BigInt(sum).toString() : String(sum)
+        assert.equal(print((rig(undefined, { bigNumbers: 'string' }).read(stored) as unknown[])[1]), text)
+        const read = attempt(() => (rig().read(stored) as unknown[])[1])
         const digits = text.replaceAll(/\D/g, '').length
-        const forms = [String(sum), sum.toLocaleString('en', { useGrouping: false })]
-        if (digits >= 17 && typeof sum === 'number') forms.push(sum.toPrecision(digits))
-        assert.ok(forms.includes(text) || warnings[0]?.startsWith('sum '))
+        if (!text.includes('.')) assert.ok(String(read) === text || (digits > 21 && read === Number(text)))
+        else if (digits <= 17 || Number(text).toPrecision(digits) === text) assert.equal(read, Number(text))
+        else assert.ok(read instanceof RangeError)
       }),
       RUNS,
     )

@@ -73,7 +73,7 @@ function parse(json: string): unknown {
   }
 }
 
-/** The text is stored as it is, so this checks that the validated value is what consumers will read from it. */
+/** The text is stored as it is, so this checks that the validated value is what all consumers will read from it. */
 function parseForEncoding(json: string): unknown {
   if (!json.isWellFormed())
     throw new TypeError("the text has half of a surrogate pair, which UTF-8 can't encode")
@@ -81,6 +81,9 @@ function parseForEncoding(json: string): unknown {
   try {
     return readJson(json, {
       number: (text) => unsafeIntegerOf(text) ?? Number(text),
+      onDuplicateKey: (path) => {
+        throw new TypeError(`${clipText(path.join('.'))}: the key occurs twice`)
+      },
     })
   } catch (error) {
     // The text is valid JSON, so it is only past the exact reader's limits of nesting or digits.

@@ -22,7 +22,7 @@ import {
 } from '@millrace/schema-formats'
 import { parseScaledInteger } from '../avro/decimal.ts'
 import { parseTimestamp, formatTimestamp } from '../avro/iso-time.ts'
-import { describeFloat, type FloatKind, roundingOfText } from '../float-rounding.ts'
+import { describeFloat, type FloatKind, isPlainInteger, roundingOfText } from '../float-rounding.ts'
 import { integerTypeOf } from './message-shape.ts'
 import { wrongTypeError } from './scalar-check.ts'
 
@@ -132,9 +132,13 @@ export class JsonToProtobuf {
     return Number(json)
   }
 
-  /** Free-form numbers are doubles. */
+  /** Free-form numbers are doubles. No field's type asks for that, so an id must not be rounded. */
   #convertFreeForm(json: ExactJson, at: Location): JsonValue {
-    if (json instanceof ExactNumber) return this.#convertFloat('double', json, at)
+    if (json instanceof ExactNumber) {
+      if (isPlainInteger(json.text) && roundingOfText(json.text, 'double') === 'rounded')
+        fail(at, 'JSON whose integers fit a double: put a larger one in quotes')
+      return this.#convertFloat('double', json, at)
+    }
     if (typeof json === 'string') return convertString(json, at)
     if (Array.isArray(json)) return json.map((item) => this.#convertFreeForm(item, at))
     if (!isJsonObject(json)) return json

@@ -178,7 +178,8 @@ describe('other writers', () => {
     expect(resolve(millis, 5, micros)).toBe(5000n)
     expect(resolve(micros, new Date(5), millis)).toEqual(new Date(5))
     expect(() => resolve(micros, 5001, millis)).toThrow('lose precision')
-    expect(() => resolve(millis, 2n ** 62n)).toThrow('a Date cannot hold')
+    expect(() => resolve(millis, 2n ** 62n)).toThrow('a Date can hold')
+    expect(() => resolve('long', 2n ** 62n, millis)).toThrow(/Date cannot hold|implausible/)
   })
 
   test('an invalid default fails only where it is needed', () => {

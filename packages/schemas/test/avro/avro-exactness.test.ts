@@ -18,9 +18,9 @@ const withDefault = (type: unknown, fallback: unknown): object => ({
   fields: [{ name: 'a', type, default: fallback }],
 })
 
-function roundTrip(writer: unknown, value: unknown, reader = writer, warn = vi.fn()): unknown {
-  const stored = avroCodec(JSON.stringify(writer), {}, warn).encode(value, Buffer.of())
-  return avroCodec(JSON.stringify(reader), {}, warn).decoderFor(source(writer))(Buffer.from(stored), 0)
+function roundTrip(writer: unknown, value: unknown, reader = writer): unknown {
+  const stored = avroCodec(JSON.stringify(writer)).encode(value, Buffer.of())
+  return avroCodec(JSON.stringify(reader)).decoderFor(source(writer))(Buffer.from(stored), 0)
 }
 
 describe('the serde', () => {
@@ -31,60 +31,23 @@ describe('the serde', () => {
   ]
   const lines = record({ lines: { type: 'array', items: { ...record({}, 'Line'), fields } } })
 
-  test.each(['order_id', 'OrderID', 'number'])('rejects %s for a field that is left unset', (key) => {
-    expect(() => roundTrip(lines, { lines: [{ [key]: 5 }] })).toThrow(
-      `lines[0].${key}: Line has no such field; did you mean`,
-    )
-  })
-
-  test.each([{ trace: 1 }, { address2: 'b' }, { orderIp: 'x' }, { order_id: 5, orderId: 5 }])(
-    'warns once of %j',
-    (line) => {
-      const warn = vi.fn()
-      roundTrip(lines, { lines: [line, line, { absent: undefined }] }, lines, warn)
-      expect(warn.mock.calls).toEqual([
-        [expect.stringContaining(`Line has no field "${Object.keys(line)[0]}"`)],
-      ])
-    },
-  )
-
   test.each([
-    ['county', 'country'],
-    ['emails', 'email'],
-    ['qauntity', 'quantity'],
-  ])('only warns of %s, which is similar to the unset %s', (key, name) => {
-    const [warn, schema] = [vi.fn(), { ...record({}), fields: [{ name, type: 'string', default: '' }] }]
-    expect(roundTrip(schema, { [key]: 'a' }, schema, warn)).toEqual({ [name]: '' })
-    expect(warn.mock.calls).toEqual([[expect.stringContaining(`did you mean ${name}?`)]])
-  })
-
-  test('takes an explicit null for a field that is set on purpose', () => {
-    const schema = record({ email: ['null', 'string'] })
-    expect(roundTrip(schema, { email: null, emails: ['a'] })).toEqual({ email: null })
-  })
-
-  test.each([
-    ['float', 0.1, 'R.a is a float'],
-    [
-      MILLIS,
-      1_735_603_200,
-      'R.a: a number counts the milliseconds since 1970, and this one looks like seconds',
-    ],
-    [MICROS, 1_735_603_200_000n, 'looks like milliseconds'],
-  ])('warns once of a doubtful %j', (items, value, warning) => {
-    const [warn, schema] = [vi.fn(), record({ a: { type: 'array', items } })]
-    roundTrip(schema, { a: [value, value] }, schema, warn)
-    expect(warn.mock.calls).toEqual([[expect.stringContaining(warning)]])
+    ['order_id', 'did you mean orderId?'],
+    ['qauntity', 'did you mean quantity?'],
+    ['number', 'remove it, or add it to the schema'],
+  ])('rejects the unknown property %s, unless it is undefined', (key, remedy) => {
+    const write = (held: unknown): unknown => roundTrip(lines, { lines: [{ orderId: 1, [key]: held }] })
+    for (const held of [5, null])
+      expect(() => write(held)).toThrow(`lines[0].${key}: Line has no such field; ${remedy}`)
+    expect(write(undefined)).toEqual({ lines: [{ orderId: 1, address1: '', quantity: 1 }] })
   })
 
   test('rejects a number that a float would turn into an infinity', () => {
     expect(() => roundTrip(record({ a: 'float' }), { a: 1e39 })).toThrow(/^a: .*float can hold/)
   })
 
-  test('rounds an integer to a float with a warning, unless the union has a long', () => {
-    const [warn, schema] = [vi.fn(), record({ a: 'float' })]
-    expect(roundTrip(schema, { a: 2 ** 24 + 1 }, schema, warn)).toEqual({ a: 2 ** 24 })
-    expect(warn.mock.calls).toEqual([[expect.stringContaining('R.a is a float')]])
+  test('rounds an integer to a float, unless the union has a long', () => {
+    expect(roundTrip('float', 2 ** 24 + 1)).toBe(2 ** 24)
     expect(roundTrip(['float', 'long'], 2 ** 24 + 1)).toBe(2n ** 24n + 1n)
   })
 })
@@ -107,20 +70,12 @@ describe('a reader with another type', () => {
     expect(() => read(writer, value, reader)).toThrow(/^a: /)
   })
 
-  test.each(['float', 'double'])('warns only if it rounds a long to a %s', (type) => {
-    const warn = vi.fn()
-    const readLong = (a: bigint): unknown =>
-      roundTrip(record({ a: 'long' }), { a }, record({ a: type }), warn)
-    expect([readLong(2n ** 60n), warn.mock.calls]).toEqual([{ a: 2 ** 60 }, []])
-    expect(readLong(2n ** 53n + 1n)).toEqual({ a: 2 ** 53 })
-    expect(warn.mock.calls).toEqual([[expect.stringMatching(/^in R, .* read it as a long/)]])
-  })
-
   test.each([
     [DATE, '2024-12-31', MILLIS, new Date('2024-12-31')],
     ['long', 1_735_603_200_000, MILLIS, new Date('2024-12-31')],
     ['int', 20_088, DATE, '2024-12-31'],
     ['long', 2n ** 60n, 'double', 2 ** 60],
+    ['long', 2n ** 53n + 1n, 'double', 2 ** 53],
     ['int', 2 ** 24 + 1, 'float', 2 ** 24 + 1],
     ['bytes', Buffer.from('\uFFFD'), 'string', '\uFFFD'],
   ])('gets the value of %j (%#)', (writer, value, reader, expected) => {
@@ -176,10 +131,16 @@ describe('JSON input', () => {
   test.each([
     ['float', '16777217', '16777216'],
     ['double', '9007199254740993', '9007199254740992'],
-  ])('for %j rounds %s with a warning', (type, json, rounded) => {
+  ])('for %j rounds %s without a warning', (type, json, rounded) => {
     const warn = vi.fn()
     expect(show(type, json, warn)).toContain(rounded)
-    expect(warn.mock.calls).toEqual([[expect.stringContaining(`is a ${type}`)]])
+    expect(warn).not.toHaveBeenCalled()
+  })
+
+  test('an object that fits two records must name its branch', () => {
+    const union = [record({ id: 'int' }, 'Made'), record({ id: 'int' }, 'Gone')]
+    expect(() => show(union, '{"id":1}')).toThrow('R.a fits both Made and Gone: name the branch')
+    expect(show(union, '{"Gone":{"id":1}}')).toBe('{"Gone":{"id":1}}')
   })
 
   const [FLOAT, LONG] = [record({ v: 'float' }, 'A'), record({ v: 'long' }, 'B')]
@@ -199,11 +160,8 @@ describe('JSON input', () => {
     [['null', 'float'], '16777217', '16777216'],
     [['float', 'double'], '9007199254740993', '{"float":'],
     [[FLOAT, record({ w: 'long' }, 'B')], '{"v":16777217}', '16777216'],
-    [[FLOAT, record({ v: 'double' }, 'B')], '{"v":0.123456789}', '{"A":'],
   ])('for %j rounds %s in the first branch that fits', (type, json, rounded) => {
-    const warn = vi.fn()
-    expect(show(type, json, warn)).toContain(rounded)
-    expect(warn.mock.calls.filter(([text]) => text.includes('rounds numbers'))).toHaveLength(1)
+    expect(show(type, json)).toContain(rounded)
   })
 
   test.each([
@@ -222,6 +180,7 @@ describe('JSON input', () => {
     [['bytes', 'string'], '"é"', '{"string":"é"}'],
     [['double', 'string'], '"NaN"', '{"string":"NaN"}'],
     ['double', '0.10000000000000001', '0.1'],
+    ['float', '3.14159265358979', '3.1415927'],
   ])('for %j takes %s without a warning', (type, json, shown) => {
     const warn = vi.fn()
     expect(show(type, json, warn)).toBe(shown)
@@ -229,12 +188,10 @@ describe('JSON input', () => {
   })
 
   test.each([
-    ['float', '3.14159265358979', '3.1415927'],
     [CONNECT_DECIMAL, '"12.30"', '"12.30"'],
     [connect('long', 'io.debezium.time.Timestamp'), '1735603200', '1735603200'],
     [connect('long', 'io.debezium.time.MicroTimestamp'), '1735603200000', '1735603200000'],
     [MILLIS, '2678400000', '"1970-02-01T00:00:00.000Z"'],
-    [[record({ id: 'int' }, 'Made'), record({ id: 'int' }, 'Gone')], '{"id":1}', '{"Made":{"id":1}}'],
   ])('for %j takes %s with one warning', (type, json, shown) => {
     const warn = vi.fn()
     expect(show(type, json, warn)).toBe(shown)

@@ -1,4 +1,4 @@
-import { json, nullable, topic } from '@millrace/client'
+import { topic } from '@millrace/client'
 import type { Serde } from '@millrace/client'
 import { expect, it } from 'vitest'
 import { z } from 'zod'
@@ -27,16 +27,14 @@ it('a JSON Schema validates and delivers a 64-bit id exactly', () =>
     ] as const)
       await expect(rig.producer.send(topic('in', { value }), { value: wrong })).rejects.toThrow(problem)
     expect(await readAll(rig, value)).toEqual([{ id: ID }])
-    expect(rig.warnings).toContainEqual(expect.stringMatching(/^id .* read as a bigint/))
   }))
 
-it("zod's bigints are registered as integers, and a stripped property is warned of once", () =>
+it("zod's bigints are registered as integers", () =>
   withRig(async (rig) => {
     const schema = z.object({ id: z.bigint(), to: z.object({ parent: z.int64().default(0n) }) })
     const value = new SchemaRegistry().json(schema)
     const sent = [5n, ID].map((id) => ({ value: { id, to: { typo: 1 } } as never }))
     await rig.producer.sendMany(topic('in', { value }), sent)
-    expect(rig.warnings).toEqual(['to.typo of a JSON record is not in its schema, and is not stored'])
     expect(await readAll(rig, value)).toEqual([5n, ID].map((id) => ({ id, to: { parent: 0n } })))
     expect(JSON.parse(jsonSchemaOf(schema).schema.text)).toMatchObject({
       properties: { id: { type: 'integer' } },
@@ -52,15 +50,12 @@ it('invalid UTF-8 after the schema id is rejected with its field', () =>
     await expect(readAll(rig, value)).rejects.toThrow('name: the text is not valid UTF-8')
   }))
 
-it("the warnings of json() reach the producer's and the consumer's log, once each", () =>
+it("registry.generic keeps a decimal that a double can't hold as text", () =>
   withRig(async (rig) => {
-    const sent = [1, 2].map(() => ({ value: { at: new Date(0), id: ID } }))
-    await rig.producer.sendMany(topic('in', { value: nullable(json()) }), sent)
-    await readAll(rig, nullable(json()))
-    expect(rig.warnings).toEqual([
-      expect.stringMatching(/^at .* a Date/),
-      expect.stringMatching(/^id .* bigint/),
-    ])
+    const registry = new SchemaRegistry()
+    await rig.producer.send(topic('out', { value: registry.json({}) }), { value: 1 })
+    await rig.producer.send('in', { value: `\0\0\0\0\x01[12345678901234567.89,0.10000000000000001,${ID}]` })
+    expect(await readAll(rig, registry.generic())).toEqual([['12345678901234567.89', 0.1, ID]])
   }))
 
 it('a default beyond 2^53 keeps its digits', () => {
@@ -68,12 +63,11 @@ it('a default beyond 2^53 keeps its digits', () => {
   expect(schema['~standard'].validate({})).toEqual({ value: { id: ID, ids: [ID, 1] } })
 })
 
-it('the tools keep all digits, reject half a character, and warn of a duplicate key', () => {
-  const warnings: string[] = []
+it('the tools keep all digits, and reject half a character and a duplicate key', () => {
   const source = { text: JSON.stringify(WITH_ID), imports: [] }
-  const encode = jsonTools.jsonEncoder(source, undefined, (warning) => warnings.push(warning))
-  const text = `{"id":3,"id":${ID},"sum":0.1234567890123456789010}`
+  const encode = jsonTools.jsonEncoder(source)
+  const text = `{"id":${ID},"sum":0.1234567890123456789010}`
   expect(jsonTools.jsonDecoder(source)(Buffer.from(encode(text)), 0)).toBe(text)
-  expect(warnings).toEqual([expect.stringMatching(/^id: the key occurs twice/)])
+  expect(() => encode('{"id":3,"id":6}')).toThrow('id: the key occurs twice')
   expect(() => encode('{"a":"\uD83D"}')).toThrow('half of a surrogate pair')
 })

@@ -21,7 +21,7 @@ test('the schema is the input form, in draft 7', () => {
 test("a type that JSON can't hold is refused with its field", () => {
   const dated = z.object({ order: z.object({ at: z.date() }) })
   expect(() => jsonSchemaOf(dated)).toThrow(ConfigError)
-  expect(() => jsonSchemaOf(dated)).toThrow(/for order\.at: Date.*transform/)
+  expect(() => jsonSchemaOf(dated)).toThrow(/for order\.at: Date.*z\.codec/)
   expect(jsonSchemaOf(dated, { libraryOptions: { unrepresentable: 'any' } }).schema.text).toContain('"at":{}')
 })
 

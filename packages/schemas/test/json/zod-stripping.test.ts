@@ -27,12 +27,12 @@ test.each<[string, z.ZodType, unknown, unknown]>([
   ['any JSON', z.json(), [row], [row]],
   ['preprocessing', z.preprocess((old: typeof row) => ({ a: old.secret }), user), row, row],
 ])('only what zod would strip is left out: %s', (_, schema, value, expected) => {
-  const stored: unknown = JSON.parse(JSON.stringify(createKeyStripper(schema, () => {})(value)))
+  const stored: unknown = JSON.parse(JSON.stringify(createKeyStripper(schema)(value)))
   expect(stored).toEqual(expected)
   expect(schema.safeParse(stored).data).toEqual(schema.safeParse(value).data)
 })
 
-test('a getter that the schema declares is warned of, because the stripped copy lacks it', () => {
+test('a getter that the schema declares is rejected, because the stripped copy lacks it', () => {
   class Order {
     readonly lines = [1]
     get total(): number {
@@ -43,7 +43,5 @@ test('a getter that the schema declares is warned of, because the stripped copy 
     }
   }
   const order = z.object({ lines: z.array(z.int()), total: z.int().optional(), note: z.string().optional() })
-  const warnings: string[] = []
-  createKeyStripper(z.object({ order }), (warning) => warnings.push(warning))({ order: new Order() })
-  expect(warnings).toEqual([expect.stringMatching(/^order\.total of a JSON record is a getter/)])
+  expect(() => createKeyStripper(z.object({ order }))({ order: new Order() })).toThrow(/^order\.total: it is a getter/)
 })

@@ -32,6 +32,11 @@ describe('the serde', () => {
     ['M.total', { total: 1.5 }],
     ['M.note', { ...create(M), note: undefined }],
     ['M.ratio', { ratio: 1e39 }],
+    ['no property trace; remove it', { trace: 1 }],
+    ['no property order_id', { order_id: 1n, orderId: 1n }],
+    ['M.total must be a bigint', { total: 2 ** 53 + 2 }],
+    ['M.extra must be plain JSON, without undefined', { extra: { a: undefined } }],
+    ['would lose its $unknown fields', { $unknown: [] }],
     ['M.state', { state: 'PAID' }],
     ['M.lines', { lines: [null] }],
     ['M.by_id', { byId: { '1.5': {} } }],
@@ -45,22 +50,6 @@ describe('the serde', () => {
     expect(() => protobufCodec(M).encode(value, hex(''))).toThrow(problem)
   })
 
-  test.each([
-    ['M has no field "trace"', { trace: 1 }],
-    ['M has no field "order_id"', { order_id: 1n, orderId: 1n }],
-    ['M.ratio is a float', { ratio: 0.1 }],
-    ['M.ratio is a float', { ratio: 2 ** 24 + 1 }],
-    ['M.ratio is a float', { ratio: '123456789' }],
-    ['M.total got a number beyond 2^53', { total: 2 ** 53 + 2 }],
-    ['M.order_id got a number beyond 2^53', { orderId: 1_735_603_200_123 * 1e6 }],
-    ['M.extra contains undefined', { extra: { a: undefined } }],
-    ['$unknown fields of M', { $unknown: [] }],
-  ])('warns, and still writes: %s', (warning, value) => {
-    const warn = vi.fn()
-    protobufCodec(M, warn).encode({ lines: [value] }, hex(''))
-    expect(warn.mock.calls).toEqual([[expect.stringContaining(warning)]])
-  })
-
   test('rejects a number that a closed enum lacks', () => {
     const message = messageOf(proto2('message M { optional E e = 1; } enum E { A = 1; }'), 'M')
     expect(() => protobufCodec(message).encode({ e: 2 }, hex(''))).toThrow(
@@ -70,10 +59,10 @@ describe('the serde', () => {
 })
 
 describe('a reader with other fields', () => {
-  function read(written: string, value: object, wanted: string, warn = vi.fn(), syntax = proto3): unknown {
+  function read(written: string, value: object, wanted: string, syntax = proto3): unknown {
     const [writer, reader] = [written, wanted].map((body) => syntax(`message M { ${body} }`))
     const stored = protobufCodec(messageOf(writer!, 'M')).encode(value, hex(''))
-    return protobufCodec(messageOf(reader!, 'M'), warn).decoderFor(writer!)(Buffer.from(stored), 0)
+    return protobufCodec(messageOf(reader!, 'M')).decoderFor(writer!)(Buffer.from(stored), 0)
   }
 
   test.each([
@@ -96,27 +85,13 @@ describe('a reader with other fields', () => {
     ['repeated string a = 1;', { a: ['x'] }, 'string a = 1;', { a: 'x' }],
     ['int32 a = 1; int32 b = 2;', { b: 2 }, 'oneof one { int32 a = 1; int32 b = 2; }', { one: { value: 2 } }],
   ])('gets the value of %s if it fits', (written, value, wanted, expected) => {
-    const warn = vi.fn()
-    expect(read(written, value, wanted, warn)).toMatchObject(expected)
-    expect(warn).not.toHaveBeenCalled()
+    expect(read(written, value, wanted)).toMatchObject(expected)
   })
 
-  test('warns of a field that got a new number, and of values that a closed enum lacks', () => {
-    const warn = vi.fn()
-    expect(read('string a = 1;', { a: 'x' }, 'string old_a = 1; int32 a = 2;', warn)).toMatchObject({
-      oldA: 'x',
-    })
-    read(
-      'enum E { A = 0; B = 1; } optional E e = 1;',
-      { e: 1 },
-      'enum E { A = 0; } optional E e = 1;',
-      warn,
-      proto2,
-    )
-    expect(warn.mock.calls).toEqual([
-      [expect.stringContaining('M.a was written with the number 1')],
-      [expect.stringContaining('M.e is read as unset')],
-    ])
+  test('matches fields by number, and takes a value that a closed enum lacks for unset', () => {
+    expect(read('string a = 1;', { a: 'x' }, 'string old_a = 1; int32 a = 2;')).toMatchObject({ oldA: 'x' })
+    const [wide, narrow] = ['B = 1;', ''].map((more) => `enum E { A = 0; ${more} } optional E e = 1;`)
+    expect(read(wide!, { e: 1 }, narrow!, proto2)).toMatchObject({ e: 0, $unknown: [{ no: 1 }] })
   })
 
   test('a string of proto2 that is not UTF-8 is rejected, in programs and in tools', () => {
@@ -129,13 +104,14 @@ describe('a reader with other fields', () => {
 })
 
 describe('JSON input', () => {
-  const again = (json: string, warn = vi.fn()): string =>
-    tools.jsonDecoder(SOURCE)(Buffer.from(tools.jsonEncoder(SOURCE, undefined, warn)(json)), 0)
+  const again = (json: string): string =>
+    tools.jsonDecoder(SOURCE)(Buffer.from(tools.jsonEncoder(SOURCE)(json)), 0)
 
   test.each([
     ['M.order_id', '{"orderId":" "}'],
     ['M.order_id', '{"orderId":1.00000000000000001}'],
     ['M.total', '{"total":1.5}'],
+    ['put a larger one in quotes', '{"extra":{"id":1234567890123456789}}'],
     ['M.ratio', '{"ratio":1e39}'],
     ['M.blob', '{"blob":"hello world"}'],
     ['M.state must be a value of State: NEW, PAID', '{"state":"paid"}'],
@@ -160,21 +136,8 @@ describe('JSON input', () => {
     expect(JSON.parse(again(json))).toEqual(JSON.parse(json))
   })
 
-  test.each([
-    ['M.ratio is a float', '{"ratio":16777217}'],
-    ['M.extra is a double', '{"extra":{"id":1234567890123456789}}'],
-  ])('rounds an integer with the warning %s', (warning, json) => {
-    const warn = vi.fn()
-    again(json, warn)
-    expect(warn.mock.calls).toEqual([[expect.stringContaining(warning)]])
-  })
-
-  test('warns once of a float that has too many digits', () => {
-    const warn = vi.fn()
-    again('{"ratio":0.1}', warn)
-    expect(warn).not.toHaveBeenCalled()
-    again('{"ratio":0.123456789012,"lines":[{"ratio":1e-60}]}', warn)
-    expect(warn.mock.calls).toEqual([[expect.stringContaining('M.ratio is a float')]])
+  test('a float rounds', () => {
+    expect(again('{"ratio":16777217}')).toBe('{"ratio":16777216}')
   })
 })
 

@@ -100,7 +100,9 @@ async function followCalls(host: DeadLetterHost, topic: string, signal: AbortSig
       calls.count++
       for (const part of [key, value, ...headers.map((each) => each.value)]) calls.bytes += part?.length ?? 0
       calls.lastStoredMs = timestamp
-      const dueMs = callWaitsUntilMs(message.header(SCHEDULE_CALL_HEADER), timestamp)
+      // Any client may have written this header, and `message.header` throws if it is not UTF-8.
+      const call = headers.find((each) => each.key === SCHEDULE_CALL_HEADER)?.value?.toString()
+      const dueMs = callWaitsUntilMs(call, timestamp)
       calls.firstDueMs = Math.min(calls.firstDueMs, dueMs)
       check()
       if (!needed.signal.aborted)

@@ -1,5 +1,5 @@
 import { runInNewContext } from 'node:vm'
-import { describe, expect, test, vi } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { avroCodec } from '../src/avro/avro-codec.ts'
 import { protobufCodec } from '../src/protobuf/protobuf-codec.ts'
 import { record } from './avro/schemas.ts'
@@ -23,23 +23,18 @@ class CountsWithTotal extends Counts {
 }
 
 describe.each([
-  ['an Avro map', (warn: () => void) => avroCodec(AVRO, {}, warn)],
-  ['a Protobuf map', (warn: () => void) => protobufCodec(protobufMessage('map<string, int32>'), warn)],
-  ['a Protobuf Struct', (warn: () => void) => protobufCodec(protobufMessage('google.protobuf.Struct'), warn)],
-])('%s', (_format, createCodec) => {
-  function warningsFor(counts: unknown): unknown[] {
-    const warn = vi.fn()
-    const codec = createCodec(warn)
-    for (let count = 0; count < 2; count++) codec.encode({ counts }, Buffer.of())
-    return warn.mock.calls.flat()
-  }
+  ['an Avro map', avroCodec(AVRO)],
+  ['a Protobuf map', protobufCodec(protobufMessage('map<string, int32>'))],
+  ['a Protobuf Struct', protobufCodec(protobufMessage('google.protobuf.Struct'))],
+])('%s', (_format, codec) => {
+  const encode = (counts: unknown): Buffer => Buffer.from(codec.encode({ counts }, Buffer.of()))
 
   test.each([
     ['a getter', new CountsWithTotal()],
     ["a base class's getter", new (class extends CountsWithTotal {})()],
     ['an inherited property', Object.create({ total: 1 })],
-  ])('warns once of %s, which is not stored', (_name, counts) => {
-    expect(warningsFor(counts)).toEqual([expect.stringMatching(/R\.counts .*"total"/)])
+  ])('rejects %s, which would be lost', (_name, counts) => {
+    expect(() => encode(counts)).toThrow(/counts: .*"total"/)
   })
 
   test.each([
@@ -47,7 +42,7 @@ describe.each([
     ['an overridden default', Object.assign(Object.create({ total: 0 }), { total: 1 })],
     ['no prototype', Object.assign(Object.create(null), { total: 1 })],
     ["another realm's prototype", runInNewContext('({ total: 1 })')],
-  ])('does not warn of an object with %s', (_name, counts) => {
-    expect(warningsFor(counts)).toEqual([])
+  ])('accepts an object with %s', (_name, counts) => {
+    expect(encode(counts)).toEqual(encode({ ...counts }))
   })
 })
