@@ -14,7 +14,13 @@ export { type DueEntry, DueHeap } from './due-heap.ts'
 export { type DurationCounts, DurationHistogram } from './duration-histogram.ts'
 export * from './endpoint.ts'
 export * from './env.ts'
-export { isPrintedDouble, isSameNumber, parseExactJson, stringifyExactJson, unsafeIntegerOf } from './exact-json.ts'
+export {
+  isPrintedDouble,
+  isSameNumber,
+  parseExactJson,
+  stringifyExactJson,
+  unsafeIntegerOf,
+} from './exact-json.ts'
 export { expiryMs, settledMs } from './expiry-time.ts'
 export { byteLength, type Chunk, FileRange } from './file-range.ts'
 export { isObject } from './is-object.ts'

@@ -151,11 +151,7 @@ export class SchemaRegistry {
       const reading = jsonSerde(standard, options, warn, createKeyStripper(standard))
       const writing =
         standard['~writer'] === undefined ? reading : jsonSerde(standard['~writer'], options, warn)
-      return validatorFormat(
-        reading,
-        writing,
-        jsonSchemaOf(standard, options),
-      )
+      return validatorFormat(reading, writing, jsonSchemaOf(standard, options))
     })
   }
 

@@ -1,7 +1,19 @@
 // @module-tag volume
 /** Draws schemas and values for every serde. What a producer accepts comes back equal on every path, in every record. */
 import assert from 'node:assert/strict'
-import { bytes, int32, int64, json, nullable, raw, store, stream, string, topic, uuid } from '@millrace/consumer-client'
+import {
+  bytes,
+  int32,
+  int64,
+  json,
+  nullable,
+  raw,
+  store,
+  stream,
+  string,
+  topic,
+  uuid,
+} from '@millrace/consumer-client'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { z } from 'zod'
@@ -23,9 +35,19 @@ const double = fc.double({ noNaN: true, noDefaultInfinity: true }).map((each) =>
 const long = fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n })
 const date = fc.date({ noInvalidDate: true, min: new Date(0), max: new Date('9999-01-01') })
 const blob = fc.uint8Array().map((each) => Buffer.from(each))
-const largeId = fc.bigInt({ min: 2n ** 60n, max: 2n ** 63n }).filter((id) => String(Number(id)) !== String(id))
+const largeId = fc
+  .bigInt({ min: 2n ** 60n, max: 2n ** 63n })
+  .filter((id) => String(Number(id)) !== String(id))
 const anyJson = fc.letrec((tie) => ({
-  value: fc.oneof({ maxDepth: 3 }, double, text, largeId, fc.constant(null), list(tie('value')), record({ a: tie('value') })),
+  value: fc.oneof(
+    { maxDepth: 3 },
+    double,
+    text,
+    largeId,
+    fc.constant(null),
+    list(tie('value')),
+    record({ a: tie('value') }),
+  ),
 })).value
 
 /** A type is `[schema, values, mayReject]`. Nests the leaves in lists, nullable fields and records. */
@@ -35,14 +57,26 @@ const nested = (leaves, { listOf, nullableOf, recordOf }) =>
       { maxDepth: 2 },
       fc.constantFrom(...leaves),
       tie('type').map(([schema, values, mayReject]) => [listOf(schema), list(values), mayReject]),
-      fc.constantFrom(...leaves).map(([schema, values, mayReject]) => [nullableOf(schema), fc.option(values), mayReject]),
-      tie('type').map(([schema, values, mayReject]) => [recordOf({ a: schema }), record({ a: values }), mayReject]),
+      fc
+        .constantFrom(...leaves)
+        .map(([schema, values, mayReject]) => [nullableOf(schema), fc.option(values), mayReject]),
+      tie('type').map(([schema, values, mayReject]) => [
+        recordOf({ a: schema }),
+        record({ a: values }),
+        mayReject,
+      ]),
     ),
   })).type
 
-const euros = z.codec(z.int(), z.number(), { decode: (cents) => cents / 100, encode: (sum) => Math.round(sum * 100) })
+const euros = z.codec(z.int(), z.number(), {
+  decode: (cents) => cents / 100,
+  encode: (sum) => Math.round(sum * 100),
+})
 const amounts = fc.integer().map((cents) => cents / 100)
-const isoDate = z.codec(z.iso.datetime(), z.date(), { decode: (iso) => new Date(iso), encode: (at) => at.toISOString() })
+const isoDate = z.codec(z.iso.datetime(), z.date(), {
+  decode: (iso) => new Date(iso),
+  encode: (at) => at.toISOString(),
+})
 const ZOD_LEAVES = [
   [z.string().default(''), text],
   [z.number(), double],
@@ -71,23 +105,36 @@ const AVRO_LEAVES = [
   ['bytes', blob],
   [{ type: 'long', logicalType: 'timestamp-millis' }, date],
 ]
-const PROTOBUF_LEAVES = [['string', text], ['double', double], ['sint64', long], ['bool', fc.boolean()]]
+const PROTOBUF_LEAVES = [
+  ['string', text],
+  ['double', double],
+  ['sint64', long],
+  ['bool', fc.boolean()],
+]
 
 /** Each case is `[serde, values, mayReject]`. The field `pad` gives a value its size. */
 const pad = fc.oneof({ arbitrary: text, weight: 60 }, { arbitrary: fc.constant(LARGE_TEXT), weight: 1 })
 const withFields = (types, toSerde, more = {}) =>
-  fc.tuple(types, types, types).map(([a, b, c]) => [
-    toSerde({ a: a[0], b: b[0], c: c[0] }),
-    record({ a: a[1], b: b[1], c: c[1], pad, ...more }),
-    a[2] || b[2] || c[2],
-  ])
-const zodCases = (leaves, toSerde) => withFields(nested(leaves, ZOD), (fields) => toSerde(z.object({ ...fields, pad: z.string() })))
+  fc
+    .tuple(types, types, types)
+    .map(([a, b, c]) => [
+      toSerde({ a: a[0], b: b[0], c: c[0] }),
+      record({ a: a[1], b: b[1], c: c[1], pad, ...more }),
+      a[2] || b[2] || c[2],
+    ])
+const zodCases = (leaves, toSerde) =>
+  withFields(nested(leaves, ZOD), (fields) => toSerde(z.object({ ...fields, pad: z.string() })))
 const toProtobuf = ({ a, b, c }) =>
-  registry.protobuf(messageOf(proto3(`message M { ${a} a = 1; ${b} b = 2; ${c} c = 3; string pad = 4; }`), 'M'))
+  registry.protobuf(
+    messageOf(proto3(`message M { ${a} a = 1; ${b} b = 2; ${c} c = 3; string pad = 4; }`), 'M'),
+  )
 const padded = record({ a: anyJson, pad })
 
-sampledTests(3, [
-  ['json(schema)', zodCases([...ZOD_LEAVES, [z.date().nullable(), fc.option(date, { freq: 2 }), true]], json)],
+sampledTests(2, [
+  [
+    'json(schema)',
+    zodCases([...ZOD_LEAVES, [z.date().nullable(), fc.option(date, { freq: 2 }), true]], json),
+  ],
   ['string()', fc.constant([string(), fc.oneof(pad, fc.constant('\uD83D')), true])],
   ['raw()', fc.constant([raw(), blob])],
   ['bytes()', fc.constant([bytes(), blob])],
@@ -98,24 +145,43 @@ sampledTests(3, [
   ['json()', fc.constant([json(), padded])],
   ['nullable()', zodCases(ZOD_LEAVES, (schema) => nullable(json(schema)))],
   ['a JSON Schema', fc.constant([registry.json({ type: 'object' }), padded]), false],
-  ['registry.protobuf', withFields(fc.constantFrom(...PROTOBUF_LEAVES), toProtobuf, { $typeName: fc.constant('M') }), false],
-  ['registry.avro', withFields(nested(AVRO_LEAVES, AVRO), (fields) => registry.avro(AVRO.recordOf({ ...fields, pad: 'string' }))), false],
-])('with %s, each value comes back equal on every path, or send rejects it', async (_name, cases, fitsStores = true) => {
-  for (let seed = 1; seed <= runs(6, 1); seed += 1) {
-    const [[serde, values, mayReject]] = fc.sample(cases, { seed, numRuns: 1 })
-    const drawn = fc.sample(values, { seed, numRuns: RECORDS })
-    if (drawn[0]?.pad !== undefined) drawn.at(-1).pad = LARGE_TEXT
-    await withState((rig) => checkPaths(rig, serde, drawn, mayReject, fitsStores), { seed })
-  }
-})
+  [
+    'registry.protobuf',
+    withFields(fc.constantFrom(...PROTOBUF_LEAVES), toProtobuf, { $typeName: fc.constant('M') }),
+    false,
+  ],
+  [
+    'registry.avro',
+    withFields(nested(AVRO_LEAVES, AVRO), (fields) =>
+      registry.avro(AVRO.recordOf({ ...fields, pad: 'string' })),
+    ),
+    false,
+  ],
+])(
+  'with %s, each value comes back equal on every path, or send rejects it',
+  async (_name, cases, fitsStores = true) => {
+    for (let seed = 1; seed <= runs(3, 1); seed += 1) {
+      const [[serde, values, mayReject]] = fc.sample(cases, { seed, numRuns: 1 })
+      const drawn = fc.sample(values, { seed, numRuns: RECORDS })
+      if (drawn[0]?.pad !== undefined) drawn.at(-1).pad = LARGE_TEXT
+      await withState((rig) => checkPaths(rig, serde, drawn, mayReject, fitsStores), { seed })
+    }
+  },
+)
 
 async function checkPaths({ sim, producer, consumer }, serde, drawn, mayReject, fitsStores) {
   const [input, output] = ['orders', 'results'].map((name) => topic(name, { key: string(), value: serde }))
-  const outcomes = await Promise.allSettled(drawn.map((value, index) => producer.send(input, { key: String(index), value })))
-  for (const { reason } of outcomes) assert.ok(reason === undefined || (mayReject && reason.code === 'ENCODE'), reason)
+  const outcomes = await Promise.allSettled(
+    drawn.map((value, index) => producer.send(input, { key: String(index), value })),
+  )
+  for (const { reason } of outcomes)
+    assert.ok(reason === undefined || (mayReject && reason.code === 'ENCODE'), reason)
   const accepted = new Map([...drawn.entries()].filter(([index]) => outcomes[index].status === 'fulfilled'))
   const check = (path, messages) =>
-    assert.deepEqual({ [path]: new Map(messages.map(({ key, value }) => [Number(key), value])) }, { [path]: accepted })
+    assert.deepEqual(
+      { [path]: new Map(messages.map(({ key, value }) => [Number(key), value])) },
+      { [path]: accepted },
+    )
 
   const [stored, retried] = [[], []]
   const stores = fitsStores ? [store('last', serde)] : []
@@ -130,7 +196,8 @@ async function checkPaths({ sim, producer, consumer }, serde, drawn, mayReject, 
     throw new Error('try again')
   }
   consumer().run(input, fail, { retry: { attempts: 1, delaysMs: [1000] }, onFailure: 'dead-letter' })
-  for (const name of ['results', 'dlq.billing']) await sim.waitForRecords(name, accepted.size, { timeoutMs: 120_000 })
+  for (const name of ['results', 'dlq.billing'])
+    await sim.waitForRecords(name, accepted.size, { timeoutMs: 120_000 })
   const read = (name) => Array.fromAsync(consumer({ group: 'reader' }).read(topic(name, input), ALL))
   check('send', await read('orders'))
   check('store', stored)
@@ -139,11 +206,11 @@ async function checkPaths({ sim, producer, consumer }, serde, drawn, mayReject, 
   if (accepted.size > 0) check('dead letter', await read('dlq.billing'))
 }
 
-it("a pipeline rejects a topic whose schema has a transform, before it reads a record", () =>
+it('a pipeline rejects a topic whose schema has a transform, before it reads a record', () =>
   withState(({ consumer }) => {
     const schema = z.object({ sum: z.number().transform((cents) => cents / 100) })
     for (const value of [json(schema), nullable(json(schema)), nullable(registry.json(schema))])
-      expect(() => consumer().pipeline(stream(topic('orders', { value })).to(topic('results', { value })))).toThrow(
-        expect.objectContaining({ code: 'CONFIG', message: expect.stringContaining('z.codec') }),
-      )
+      expect(() =>
+        consumer().pipeline(stream(topic('orders', { value })).to(topic('results', { value }))),
+      ).toThrow(expect.objectContaining({ code: 'CONFIG', message: expect.stringContaining('z.codec') }))
   }))

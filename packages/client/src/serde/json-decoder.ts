@@ -175,7 +175,12 @@ function isReadByParse(source: string, mode: BigNumbers | undefined): boolean {
   return mode === 'string' ? isSameNumber(String(Number(source)), source) : isPrintedDouble(source)
 }
 
-function numberOf(source: string, path: JsonPath, mode: BigNumbers | undefined, flagged: FlaggedJson): unknown {
+function numberOf(
+  source: string,
+  path: JsonPath,
+  mode: BigNumbers | undefined,
+  flagged: FlaggedJson,
+): unknown {
   const exact = source.length > INTEGER_LENGTH_MAX ? undefined : unsafeIntegerOf(source)
   if (mode === 'string') return String(exact ?? source)
   if (exact === undefined) {

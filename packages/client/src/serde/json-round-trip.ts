@@ -10,7 +10,7 @@ const DEPTH_MAX = 64
 /** Whether the schema is sure to judge the value's JSON as it judges the value, so that nothing needs to be read back. */
 export function isJsonData(value: unknown, traits: SchemaTraits, depth = 0): boolean {
   if (typeof value !== 'object')
-    return typeof value === 'string' || typeof value === 'boolean' || Number.isFinite(value)
+    return typeof value === 'string' || typeof value === 'boolean' || isPlainNumber(value)
   if (value === null) return true
   if (depth === DEPTH_MAX) return false
   if (Array.isArray(value)) {
@@ -20,11 +20,17 @@ export function isJsonData(value: unknown, traits: SchemaTraits, depth = 0): boo
   }
   if (value.constructor !== Object) return traits.restoresDates && value.constructor === Date
   for (const name in value) {
+    // In a `for...in` loop, V8 optimizes this call away, but not `Object.hasOwn`.
+    if (!Object.prototype.hasOwnProperty.call(value, name)) return false
     const item = (value as Properties)[name]
     if (typeof item === 'string' || (item === undefined && !traits.mayConvert)) continue
-    if (!isJsonData(item, traits, depth + 1)) return false
+    if (typeof item === 'number' ? !isPlainNumber(item) : !isJsonData(item, traits, depth + 1)) return false
   }
   return true
+}
+
+function isPlainNumber(value: unknown): boolean {
+  return value === 0 ? 1 / value > 0 : Number.isFinite(value)
 }
 
 /**
@@ -39,7 +45,7 @@ export function findChange(sent: unknown, read: unknown, traits: SchemaTraits): 
   const after = contentOf(read)
   if (!isObject(before) || !isObject(after)) return isSameScalar(before, after) ? undefined : []
   if (Array.isArray(before) && before.length !== after['length']) return []
-  for (const name of Object.keys(before)) {
+  for (const name in before) {
     if (before[name] === after[name] || (!traits.reshapes && !Object.hasOwn(after, name))) continue
     const rest = findChange(before[name], after[name], traits)
     if (rest !== undefined) return [name, ...rest]
@@ -50,7 +56,8 @@ export function findChange(sent: unknown, read: unknown, traits: SchemaTraits): 
 /** A codec may give a `Map`, bytes, or an instance that shows its content only through `toJSON`. */
 function contentOf(value: unknown): unknown {
   if (!isObject(value) || Array.isArray(value)) return value
-  if (typeof value['toJSON'] === 'function' && !ArrayBuffer.isView(value)) return (value as unknown as Date).toJSON()
+  if (typeof value['toJSON'] === 'function' && !ArrayBuffer.isView(value))
+    return (value as unknown as Date).toJSON()
   return Symbol.iterator in value ? [...(value as Iterable<unknown>)] : value
 }
 

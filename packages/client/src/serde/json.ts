@@ -116,6 +116,8 @@ class JsonCodec implements SerdeValidation<unknown> {
   readonly #bigNumbers: BigNumbers | undefined
   readonly #strip: Strip | undefined
   #knownTraits: SchemaTraits | undefined
+  /** The plain data that `judge` has just seen. The `encode` that follows need not walk it again. */
+  #plainInput: object | undefined
   /**
    * Whether the schema validates synchronously. A Standard Schema doesn't declare this, so it is inferred from what the validator
    * returns. Once the mode is `async`, it never changes again.
@@ -178,8 +180,9 @@ class JsonCodec implements SerdeValidation<unknown> {
     const traits = this.#traits
     const input = traits.invert(value)
     const verdict = this.#validate(input)
-    if (this.#bigNumbers === 'string' || !isJsonData(input, traits))
-      return whenSettled(verdict, (given) => this.#readBack(value, input, given))
+    const isPlain = this.#bigNumbers !== 'string' && isJsonData(input, traits)
+    this.#plainInput = isPlain && typeof input === 'object' ? (input ?? undefined) : undefined
+    if (!isPlain) return whenSettled(verdict, (given) => this.#readBack(value, input, given))
     return traits.mayConvert ? whenSettled(verdict, (read) => this.#compare(value, read)) : verdict
   }
 
@@ -189,7 +192,10 @@ class JsonCodec implements SerdeValidation<unknown> {
   }
 
   #stringify(input: unknown): string {
-    return this.#encoder.stringify(this.#strip === undefined ? input : this.#strip(input))
+    const isPlain = input !== undefined && input === this.#plainInput
+    this.#plainInput = undefined
+    const stripped = this.#strip === undefined ? input : this.#strip(input)
+    return isPlain ? JSON.stringify(stripped) : this.#encoder.stringify(stripped)
   }
 
   /** @param given the verdict on `input`. A schema that converts text to a `Date` rejects that `Date`, but restores it */

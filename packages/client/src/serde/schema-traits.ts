@@ -65,7 +65,8 @@ function kindsIn(root: ZodPart): string[] {
 function kindOf({ _zod: { def } }: ZodPart): string {
   const typeOf = (side: string): string | undefined => (def[side] as ZodPart)._zod.def.type
   if (def['reverseTransform'] !== undefined) return 'codec'
-  if (def.type === 'pipe' && typeOf('out') === 'transform') return typeOf('in') === 'object' ? 'reshape' : 'one-way'
+  if (def.type === 'pipe' && typeOf('out') === 'transform')
+    return typeOf('in') === 'object' ? 'reshape' : 'one-way'
   if (def['coerce'] === true) return `coerce ${def.type}`
   return def.type ?? (def['check'] === 'overwrite' ? 'overwrite' : 'check')
 }

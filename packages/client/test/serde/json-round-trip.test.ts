@@ -4,13 +4,18 @@ import { json } from '../../src/serde/json.ts'
 import type { StandardSchema } from '../../src/serde/standard-schema.ts'
 
 const AT = new Date('2026-01-02T03:04:05.000Z')
-const euros = z.codec(z.int(), z.number(), { decode: (cents) => cents / 100, encode: (sum) => Math.round(sum * 100) })
+const euros = z.codec(z.int(), z.number(), {
+  decode: (cents) => cents / 100,
+  encode: (sum) => Math.round(sum * 100),
+})
 const escaped = z.codec(z.string(), z.string(), { decode: decodeURIComponent, encode: encodeURIComponent })
 const toDate = z.iso.datetime().transform((text) => new Date(text))
 const tree: z.ZodType = z.lazy(() => z.object({ sum: euros, next: tree.optional() }))
 
 /** Hides that the schema is zod's, so that only the Standard Schema interface is left. */
-const opaque = (schema: z.ZodType): StandardSchema => ({ '~standard': { ...schema['~standard'], vendor: 'other' } })
+const opaque = (schema: z.ZodType): StandardSchema => ({
+  '~standard': { ...schema['~standard'], vendor: 'other' },
+})
 
 describe.each([
   ['zod', (schema: z.ZodType): StandardSchema => schema],

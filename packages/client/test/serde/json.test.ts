@@ -97,7 +97,10 @@ describe('reading', () => {
 
   it('a repeated key keeps its last value, and __proto__ is an ordinary key', () => {
     const value = rig().read(`{"a":${ID},"a":2,"__proto__":${ID}}`) as object
-    expect(Object.entries(value)).toEqual([['a', 2], ['__proto__', ID]])
+    expect(Object.entries(value)).toEqual([
+      ['a', 2],
+      ['__proto__', ID],
+    ])
   })
 
   it('a schema must not round a large id', () => {

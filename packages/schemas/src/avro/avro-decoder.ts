@@ -29,11 +29,7 @@ import { isAmbiguousUnion, type RawBranch, type ValueStyle } from './value-style
  * With the `raw` style, `reader` and `writer` must be the same type.
  * @throws if the reader's schema can't read any value of the writer's schema
  */
-export function avroDecoder(
-  reader: AvroType,
-  writer: AvroType,
-  style: ValueStyle,
-): PayloadDecoder<unknown> {
+export function avroDecoder(reader: AvroType, writer: AvroType, style: ValueStyle): PayloadDecoder<unknown> {
   const resolution = resolveAvro(reader, writer)
   const problem = findFatalMismatch(resolution, new Map(), 0)
   if (problem !== undefined) throw new ValueError(problem)

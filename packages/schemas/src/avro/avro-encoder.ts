@@ -92,8 +92,7 @@ class WriterFactory {
     if (type.kind === 'union') return this.#unionWriter(type)
     if (type.kind === 'record') return getOrInsert(this.#namedWriters, type, () => this.#recordWriter(type))
     if (type.kind === 'enum') return getOrInsert(this.#namedWriters, type, () => enumWriter(type))
-    if ('items' in type)
-      return this.#collectionWriter(type.kind === 'map', this.writerFor(type.items))
+    if ('items' in type) return this.#collectionWriter(type.kind === 'map', this.writerFor(type.items))
     const writeRaw = scalarWriter(type)
     if (this.#isRaw) return writeRaw
     const logical = logicalTypeOf(type)
@@ -104,8 +103,7 @@ class WriterFactory {
 
   #unionWriter(union: AvroUnion): ValueWriter {
     const writes = union.branches.map((branch) => this.writerFor(branch))
-    const branchOf =
-      this.#isRaw ? (value: unknown) => value as RawBranch : createBranchSelector(union)
+    const branchOf = this.#isRaw ? (value: unknown) => value as RawBranch : createBranchSelector(union)
     return (tap, given) => {
       const { index, value } = branchOf(given)
       tap.writeLong(index)

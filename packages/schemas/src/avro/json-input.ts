@@ -19,12 +19,7 @@ import {
   doubtAboutTime,
   formatShortList,
 } from '@millrace/schema-formats/avro'
-import {
-  describeFloat,
-  type FloatKind,
-  isPlainInteger,
-  roundingOfText,
-} from '../float-rounding.ts'
+import { describeFloat, type FloatKind, isPlainInteger, roundingOfText } from '../float-rounding.ts'
 import { parseJsonInput } from '../json-input-text.ts'
 import { parseScaledInteger } from './decimal.ts'
 import {
@@ -215,9 +210,7 @@ class JsonToAvro {
     if (rival === undefined) return chosen
     const [first, second] = [branchName(branches[chosen.index]!), branchName(rival)]
     // A `ValueError` would make an enclosing union try its next branch.
-    throw new TypeError(
-      `${at} fits both ${first} and ${second}: name the branch, as in {"${second}": {…}}`,
-    )
+    throw new TypeError(`${at} fits both ${first} and ${second}: name the branch, as in {"${second}": {…}}`)
   }
 
   #convertScalar(type: AvroType, json: JsonValue, at: string): unknown {

@@ -1,6 +1,14 @@
 /** Decodes JSON without validating it. The writer's schema matters only if it has Kafka Connect's types. */
 import { isUtf8 } from 'node:buffer'
-import { getOrInsert, isObject, isPrintedDouble, isSameNumber, readJson, setOwnValue, unsafeIntegerOf } from '@millrace/base'
+import {
+  getOrInsert,
+  isObject,
+  isPrintedDouble,
+  isSameNumber,
+  readJson,
+  setOwnValue,
+  unsafeIntegerOf,
+} from '@millrace/base'
 import { jsonSerde, type Warn } from '@millrace/client'
 import type { SchemaSource } from '@millrace/registry'
 import { ExactNumber } from '@millrace/schema-formats'

@@ -35,11 +35,7 @@ export function createKeyStripper(schema: object): <T>(value: T) => T {
 }
 
 /** Keeps each property that at least one of `schemas` declares or accepts. `path` has the keys that lead to `given`. */
-function stripUnknownKeys(
-  schemas: readonly ZodSchema[],
-  given: unknown,
-  path: string[],
-): unknown {
+function stripUnknownKeys(schemas: readonly ZodSchema[], given: unknown, path: string[]): unknown {
   if (typeof given !== 'object' || given === null) return given
   const all = schemas.length === 1 ? unwrapSchema(schemas[0]!) : [...new Set(schemas.flatMap(unwrapSchema))]
   // Strip nothing for schemas such as `z.unknown` and `z.preprocess`, which may use any part of the value.
@@ -83,11 +79,7 @@ function stripUnknownKeys(
 }
 
 /** The encoder rejects these too, but it only gets the copy, which lacks the prototype. */
-function rejectInherited(
-  all: readonly ZodDefinition[],
-  value: object,
-  path: readonly string[],
-): void {
+function rejectInherited(all: readonly ZodDefinition[], value: object, path: readonly string[]): void {
   for (const { shape } of all)
     for (const name in shape) {
       const item: unknown = Object.hasOwn(value, name) ? undefined : Reflect.get(value, name)

@@ -58,9 +58,13 @@ class CheckFactory {
       for (const field of oneofFields) checkNotBesideOneof(field, value)
       const unknown = findUnknown(value)
       if (unknown !== undefined)
-        throw new TypeError(`message ${typeName} has no property ${unknown}; ${unknownPropertyRemedy(unknown, names)}`)
+        throw new TypeError(
+          `message ${typeName} has no property ${unknown}; ${unknownPropertyRemedy(unknown, names)}`,
+        )
       if (value.$unknown !== undefined && value.$typeName === undefined)
-        throw new TypeError(`message ${typeName} would lose its $unknown fields: keep its $typeName, or remove $unknown`)
+        throw new TypeError(
+          `message ${typeName} would lose its $unknown fields: keep its $typeName, or remove $unknown`,
+        )
       for (let index = 0; index < names.length; index++) {
         const held = value[names[index]!]
         if (held !== undefined && held !== null) checks[index]!(held, depth)
@@ -118,15 +122,10 @@ class CheckFactory {
   }
 
   /** Each JSON level is encoded as two nested Protobuf messages, so it counts twice toward the decoders' depth limit. */
-  #checkStructValue(
-    field: DescField,
-    value: unknown,
-    depth: number,
-  ): void {
+  #checkStructValue(field: DescField, value: unknown, depth: number): void {
     const isContainer = Array.isArray(value) || isObject(value)
     if (depth + Number(isContainer) > SCHEMA_LIMITS.depthMax) throw tooDeepError(field)
-    if (Array.isArray(value))
-      for (const item of value) this.#checkStructValue(field, item, depth + 2)
+    if (Array.isArray(value)) for (const item of value) this.#checkStructValue(field, item, depth + 2)
     else if (isObject(value)) {
       checkOwnEntries(field, value)
       for (const key of Object.keys(value)) {

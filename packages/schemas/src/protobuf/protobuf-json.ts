@@ -63,10 +63,7 @@ export function findMessage(loaded: ReturnType<typeof loadProto>, name?: string)
   return message
 }
 
-export function jsonEncoder(
-  writer: SchemaSource,
-  name?: string,
-): (json: string) => Uint8Array {
+export function jsonEncoder(writer: SchemaSource, name?: string): (json: string) => Uint8Array {
   const loaded = loadProto(writer)
   const message = findMessage(loaded, name)
   const indexes = new MessageIndexes(loaded.desc).indexesToWrite(message)

@@ -179,7 +179,7 @@ describe('other writers', () => {
     expect(resolve(micros, new Date(5), millis)).toEqual(new Date(5))
     expect(() => resolve(micros, 5001, millis)).toThrow('lose precision')
     expect(() => resolve(millis, 2n ** 62n)).toThrow('a Date can hold')
-    expect(() => resolve('long', 2n ** 62n, millis)).toThrow(/Date cannot hold|implausible/)
+    expect(() => resolve('long', 2n ** 62n, millis)).toThrow('thousands of years away')
   })
 
   test('an invalid default fails only where it is needed', () => {

@@ -126,9 +126,7 @@ test('any value comes back from the serde with the same meaning, or is reported 
     fc.property(types, fc.array(programValues, { minLength: 10 }), (type, values) => {
       const schema = source(record({ field: type }))
       for (const value of values) {
-        const stored = unlessReported(() =>
-          avroCodec(schema.text).encode({ field: value }, Buffer.of()),
-        )
+        const stored = unlessReported(() => avroCodec(schema.text).encode({ field: value }, Buffer.of()))
         if (stored === undefined) continue
         accepted++
         const { field } = avroCodec(schema.text).decoderFor(schema)(Buffer.from(stored), 0) as {

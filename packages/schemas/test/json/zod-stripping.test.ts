@@ -43,5 +43,7 @@ test('a getter that the schema declares is rejected, because the stripped copy l
     }
   }
   const order = z.object({ lines: z.array(z.int()), total: z.int().optional(), note: z.string().optional() })
-  expect(() => createKeyStripper(z.object({ order }))({ order: new Order() })).toThrow(/^order\.total: it is a getter/)
+  expect(() => createKeyStripper(z.object({ order }))({ order: new Order() })).toThrow(
+    /^order\.total: it is a getter/,
+  )
 })

@@ -71,10 +71,7 @@ test('any value comes back with the same meaning, also through JSON, or is repor
       (type, [place, put, take], drawn) => {
         const { source, message } = schemaOf(type, place)
         const decode = protobufCodec(message).decoderFor(source)
-        const [show, encodeJson] = [
-          tools.jsonDecoder(source),
-          tools.jsonEncoder(source),
-        ]
+        const [show, encodeJson] = [tools.jsonDecoder(source), tools.jsonEncoder(source)]
         for (const value of drawn) {
           const stored = unlessReported(
             () => protobufCodec(message).encode(put(value) as never, hex('')) as Buffer,
@@ -112,9 +109,7 @@ test('a reader with any other scalar type gets the same number, or an error that
         const decode = protobufCodec(reader.message).decoderFor(writer.source)
         for (const value of drawn) {
           const given = put(from.endsWith('64') ? value : Number(value)) as never
-          const stored = unlessReported(
-            () => protobufCodec(writer.message).encode(given, hex('')) as Buffer,
-          )
+          const stored = unlessReported(() => protobufCodec(writer.message).encode(given, hex('')) as Buffer)
           const read = stored && unlessReported(() => take(decode(stored, 0) as never) as bigint)
           if (read !== undefined)
             assert.equal(BigInt(read), from.endsWith('64') ? value : BigInt(roundTo(from, value)))
