@@ -7,7 +7,7 @@ import { producerRig, storedValues } from './producer-rig.ts'
 
 async function rig(delayMsOf: (value: number) => number | null, options: Partial<ProducerOptions> = {}) {
   const { cluster, producer } = await producerRig(options)
-  const serde = nullable(json(numberSchema(cluster.env.timers, delayMsOf)))
+  const serde = nullable(json(numberSchema(cluster.env.timers, delayMsOf, String)))
   return { cluster, producer, flights: topic('flights', { key: serde, value: serde }) }
 }
 
