@@ -11,7 +11,11 @@ export interface NumberSchema extends StandardSchema<number, string> {
  *
  * @param delayMsOf how long the answer for a value takes; null: it is synchronous
  */
-export function numberSchema(timers: Timers, delayMsOf: (value: number) => number | null, convert = (value: number): string => `#${value}`): NumberSchema {
+export function numberSchema(
+  timers: Timers,
+  delayMsOf: (value: number) => number | null,
+  convert = (value: number): string => `#${value}`,
+): NumberSchema {
   const asked: number[] = []
   const validate = (input: unknown): SchemaResult<string> | Promise<SchemaResult<string>> => {
     const value = Number(input)
