@@ -139,7 +139,7 @@ export { isPlainJsonSerde, json, JSON_OPTIONS, jsonSerde } from './serde/json.ts
 export type { JsonOptions, JsonSerde } from './serde/json.ts'
 export { hiddenStateOf } from './serde/json-encoder.ts'
 export type { JsonOf } from './serde/json-encoder.ts'
-export { SerdeWarnings, warningsOf, warnProcess } from './serde/serde-warnings.ts'
+export { warnProcess } from './serde/serde-warnings.ts'
 export type { Warn } from './serde/serde-warnings.ts'
 export { nullable } from './serde/nullable.ts'
 export { bytes, int32, int64, isUtf8Of, raw, string, uuid } from './serde/serde.ts'

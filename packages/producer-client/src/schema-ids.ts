@@ -3,7 +3,7 @@
  * known yet, the record waits in its topic's admission queue like any other, and gets the id when it leaves the queue.
  */
 import { isBytes } from '@millrace/base'
-import { registrationOf, SCHEMA_HEADERS, schemaWaits, SerdeError, warningsOf } from '@millrace/client'
+import { registrationOf, SCHEMA_HEADERS, schemaWaits, SerdeError } from '@millrace/client'
 import type { Cluster, SchemaWait, SchemaWriter, Topic } from '@millrace/client'
 import type { RecordData, RecordHeaderInput } from '@millrace/record'
 
@@ -26,13 +26,11 @@ export class SchemaIds<Key = never, Value = never> {
     this.#writers = { key, value }
   }
 
-  /** Undefined for a topic that uses no registry. Also sends the warnings of its serdes to this client. */
+  /** Undefined for a topic that uses no registry. */
   static forTopic<Key, Value>(
     cluster: Cluster,
     topic: Topic<unknown, unknown, Key, Value>,
   ): SchemaIds<Key, Value> | undefined {
-    warningsOf(topic.key)?.reportTo(cluster.warnings)
-    warningsOf(topic.value)?.reportTo(cluster.warnings)
     if (registrationOf(topic.value) === undefined && registrationOf(topic.key) === undefined) return undefined
     let byTopic = schemaIdsByCluster.get(cluster)
     if (byTopic === undefined) schemaIdsByCluster.set(cluster, (byTopic = new WeakMap()))

@@ -4,8 +4,8 @@
  */
 import { asBuffer, messageOf, MESSAGE_MARK } from '@millrace/base'
 import type { Offset, TimestampMs } from '@millrace/base'
-import { isUtf8Of, rawTopic, SerdeError, warnProcess } from '@millrace/client'
-import type { Serde, Warnings } from '@millrace/client'
+import { isUtf8Of, rawTopic, SerdeError } from '@millrace/client'
+import type { Serde } from '@millrace/client'
 import type { RecordView } from '@millrace/record'
 
 /** The topic, partition and serdes that all messages of one partition have in common. */
@@ -16,8 +16,6 @@ export interface MessageSource<Key, Value> {
   readonly value: Serde<Value, never>
   /** Aborts when the partition may have been reassigned to another group member. */
   readonly lost?: AbortSignal | undefined
-  /** Default: the warnings go to the process. @unpublished */
-  readonly warnings?: Warnings | undefined
   /** Set if the serdes depend on each record's headers. @unpublished */
   readonly forRecord?: ((record: MessageRecord) => MessageSource<Key, Value>) | undefined
 }
@@ -132,14 +130,14 @@ export class Message<Key, Value, Name extends string = string> {
     timestamp: number,
     hiddenHeader: string,
   ): Message<unknown, unknown> {
-    const { key, value, lost, warnings } = message.#source
+    const { key, value, lost } = message.#source
     const record = new ForwardedRecord(
       message.#record,
       offset as Offset,
       timestamp as TimestampMs,
       hiddenHeader,
     )
-    return new Message({ topic, partition, key, value, lost, warnings }, record)
+    return new Message({ topic, partition, key, value, lost }, record)
   }
 
   get topic(): Name {
@@ -222,11 +220,6 @@ export class Message<Key, Value, Name extends string = string> {
   /** What `console.log` shows. */
   [Symbol.for('nodejs.util.inspect.custom')](): object {
     return this.#toPlainObject((field) => this[field])
-  }
-
-  #warn(text: string): void {
-    if (this.#source.warnings === undefined) warnProcess(text)
-    else this.#source.warnings.warn(text, text)
   }
 
   #toPlainObject(read: (field: keyof RawMessage) => unknown): object {

@@ -492,7 +492,7 @@ export class Reader<
 
   #createMessageSource({ topic, partition }: PartitionCursor): MessageSource<Key, Value> {
     const { key, value } = this.#plan.serdesOf?.(topic) ?? this.#plan
-    return { topic, partition, key, value, warnings: this.#cluster.warnings }
+    return { topic, partition, key, value }
   }
 
   get #isClosed(): boolean {

@@ -12,14 +12,7 @@ import {
   text,
   TLS_OPTIONS,
 } from '@millrace/base'
-import {
-  checkOptions,
-  ConfigError,
-  JSON_OPTIONS,
-  jsonSerde,
-  registeredSerde,
-  SerdeWarnings,
-} from '@millrace/client'
+import { checkOptions, ConfigError, JSON_OPTIONS, jsonSerde, registeredSerde } from '@millrace/client'
 import type {
   Cluster,
   JsonOptions,
@@ -28,7 +21,6 @@ import type {
   Serde,
   SkipOverloadIf,
   StandardSchema,
-  Warn,
 } from '@millrace/client'
 import { avroCodec } from './avro/avro-codec.ts'
 import type { AvroInput, AvroOptions, AvroOutput, AvroSchema } from './avro/avro-inference.ts'
@@ -158,14 +150,13 @@ export class SchemaRegistry {
     ...skip: SkipOverloadIf<Standard, object>
   ): Serde<T>
   json(schema: object | string, options: RegistryJsonOptions = {}): Serde<unknown> {
-    return this.#createSerde('json', options, (warn) => {
+    return this.#createSerde('json', options, () => {
       const standard: StandardSchema & { readonly '~writer'?: StandardSchema } =
         '~standard' in Object(schema)
           ? (schema as StandardSchema)
           : standardSchemaOf(schema, options.references)
-      const reading = jsonSerde(standard, options, warn, createKeyStripper(standard))
-      const writing =
-        standard['~writer'] === undefined ? reading : jsonSerde(standard['~writer'], options, warn)
+      const reading = jsonSerde(standard, options, createKeyStripper(standard))
+      const writing = standard['~writer'] === undefined ? reading : jsonSerde(standard['~writer'], options)
       return validatorFormat(reading, writing, jsonSchemaOf(standard, options))
     })
   }
@@ -186,17 +177,12 @@ export class SchemaRegistry {
   #createSerde<Out, In>(
     method: keyof typeof SERDE_OPTIONS,
     given: SubjectOptions,
-    createFormat: (warn: Warn) => SerdeFormat<Out, In>,
+    createFormat: () => SerdeFormat<Out, In>,
   ): Serde<Out, In> {
     checkOptions(`registry.${method}`, SERDE_OPTIONS[method], given, { otherNames: OTHER_NAMES })
-    const warnings = new SerdeWarnings()
-    const format = createFormat(warnings.warn)
+    const format = createFormat()
     const options = resolveSubjectOptions(given, this.#defaults)
-    const sessionOf = (cluster: Cluster): RegistrySession => {
-      warnings.reportTo(cluster.warnings)
-      return this.#sessionOf(cluster)
-    }
-    return registeredSerde(new SchemaRegistration(format, options, sessionOf))
+    return registeredSerde(new SchemaRegistration(format, options, (cluster) => this.#sessionOf(cluster)))
   }
 
   #sessionOf(cluster: Cluster): RegistrySession {

@@ -6,11 +6,6 @@ export function fieldName(path: JsonPath): string {
   return path.length === 0 ? 'the value' : path.join('.')
 }
 
-/** The field's name for a warning, such as `items.*.id`, so that the warning is not repeated for each index. */
-export function fieldPattern(path: JsonPath): string {
-  return fieldName(path.map((step) => (typeof step === 'number' ? '*' : step)))
-}
-
 export function partAt(value: unknown, path: JsonPath): unknown {
   let part = value
   for (const step of path)

@@ -13,7 +13,6 @@ import { convertIntegers, findNumberRemedy } from './json-integers.ts'
 import { findPart, partAt } from './json-path.ts'
 import { findChange, isJsonData } from './json-round-trip.ts'
 import { type SchemaTraits, traitsOf } from './schema-traits.ts'
-import { SerdeWarnings, type Warn, warnProcess, withWarnings } from './serde-warnings.ts'
 import { withValidation } from './serde.ts'
 import type { Serde, SerdeValidation } from './serde.ts'
 import { describeIssues } from './standard-schema.ts'
@@ -79,8 +78,7 @@ export function json(first?: StandardSchema | JsonOptions, second?: JsonOptions)
       `json() takes a Standard Schema or the options ${OPTION_NAMES.join(', ')}, but got an object with ${unknown}`,
     )
   checkOptions('json', JSON_OPTIONS, options)
-  const warnings = new SerdeWarnings(warnProcess)
-  const serde = withWarnings(jsonSerde(schema, options ?? {}, warnings.warn), warnings)
+  const serde = jsonSerde(schema, options ?? {})
   // oxlint-disable-next-line typescript/unbound-method -- the functions only serve as keys
   if (schema === undefined && options === undefined) plainFunctions.add(serde.encode).add(serde.decode)
   return serde
@@ -96,10 +94,9 @@ export function isPlainJsonSerde(serde: Serde<unknown, never>): boolean {
 export function jsonSerde(
   schema: StandardSchema | undefined,
   options: JsonOptions,
-  warn: Warn,
   strip?: Strip,
 ): Serde<unknown> {
-  const codec = new JsonCodec(schema, options, warn, strip)
+  const codec = new JsonCodec(schema, options, strip)
   if (schema === undefined)
     return { encode: (value) => codec.encode(value), decode: (stored) => codec.decodeUnchecked(stored) }
   const serde: Serde<unknown> = {
@@ -131,7 +128,7 @@ class JsonCodec implements SerdeValidation<unknown> {
    */
   #validationMode: 'unknown' | 'sync' | 'async'
 
-  constructor(schema: StandardSchema | undefined, options: JsonOptions, warn: Warn, strip?: Strip) {
+  constructor(schema: StandardSchema | undefined, options: JsonOptions, strip?: Strip) {
     this.#schema = schema
     this.#hasTypes = schema !== undefined && schema['~standard'].vendor !== 'millrace'
     this.#bigNumbers = options.bigNumbers

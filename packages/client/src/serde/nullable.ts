@@ -1,5 +1,4 @@
 import { registeredSerde, registrationOf } from './registration.ts'
-import { warningsOf, withWarnings } from './serde-warnings.ts'
 import { type Serde, withValidation } from './serde.ts'
 
 /**
@@ -18,7 +17,6 @@ export function nullable<Out, In>(inner: Serde<Out, In>): Serde<Out | null, In |
     encode: (value) => (value === null ? null : inner.encode(value)),
     decode: (stored) => (stored === null ? null : inner.decode(stored)),
   }
-  withWarnings(serde, warningsOf(inner))
   const { validation } = inner
   if (validation === undefined) return serde
   return withValidation(serde, {

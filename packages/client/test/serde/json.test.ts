@@ -15,10 +15,9 @@ const AMBIGUOUS_ID = 1_152_921_504_606_847_000n
 const RUNS = { numRuns: runs(20_000, 300) }
 
 function rig(schema?: StandardSchema, options: JsonOptions = {}) {
-  const warnings: string[] = []
-  const serde = jsonSerde(schema, options, (warning) => warnings.push(warning))
+  const serde = jsonSerde(schema, options)
   const read = (text: string | Buffer): unknown => serde.decode(Buffer.from(text))
-  return { serde, warnings, read }
+  return { serde, read }
 }
 
 function attempt(work: () => unknown): unknown {
@@ -62,9 +61,9 @@ describe('reading', () => {
     '1.5000000000000000000000',
     '"12345678901234567890"',
     '"3e456"',
-  ])('%s is read as JSON.parse reads it, without a warning', (text) => {
-    const { read, warnings } = rig()
-    expect([read(`{"a":${text}}`), warnings]).toEqual([{ a: JSON.parse(text) }, []])
+  ])('%s is read as JSON.parse reads it', (text) => {
+    const { read } = rig()
+    expect(read(`{"a":${text}}`)).toEqual({ a: JSON.parse(text) })
   })
 
   it.each(['-12345678901234567.89', '0.1234567890123456789', '1e-400', `0.${'0'.repeat(400)}1`, '-1.5E+400'])(
@@ -184,8 +183,8 @@ describe('writing', () => {
   })
 
   it.each([new Date(0), Buffer.from('a'), -0])('%o is written as JSON.stringify writes it', (part) => {
-    const { serde, warnings } = rig()
-    expect([serde.encode({ a: [part] }), warnings]).toEqual([JSON.stringify({ a: [part] }), []])
+    const { serde } = rig()
+    expect(serde.encode({ a: [part] })).toBe(JSON.stringify({ a: [part] }))
   })
 
   it('a part is checked at any depth, and after any number of good values', () => {
@@ -210,11 +209,10 @@ describe('writing', () => {
     expect(json().encode(new Color())).toBe('{"code":"#fff"}')
   })
 
-  it('fields of a class, toJSON, undefined properties and lone surrogates need no warning', () => {
-    const { serde, warnings } = rig()
+  it('fields of a class, toJSON, undefined properties and lone surrogates are accepted', () => {
+    const { serde } = rig()
     const value = { point: new Point(), url: new URL('a:b'), absent: undefined, text: '\uD83D' }
     expect(roundTrip(serde, value)).toEqual({ point: { x: 1 }, url: 'a:b', text: '\uD83D' })
-    expect(warnings).toEqual([])
     expect(() => serde.encode(Object.assign(new Point(), { x: NaN }))).toThrow('x: JSON would turn NaN')
   })
 
@@ -247,12 +245,12 @@ describe('writing', () => {
     expect(() => json().encode({ a: [part] })).toThrow(/^a\.0: JSON would lose .*total/)
   })
 
-  it('inherited methods and overridden defaults need no warning', () => {
-    const { serde, warnings } = rig()
+  it('inherited methods and overridden defaults are accepted', () => {
+    const { serde } = rig()
     const value: unknown = Object.assign(Object.create({ n: 0, absent: undefined, print: () => '' }), {
       n: 1,
     })
-    expect([serde.encode(value), warnings]).toEqual(['{"n":1}', []])
+    expect(serde.encode(value)).toBe('{"n":1}')
   })
 
   it('a value that contains itself is rejected with its field', () => {
@@ -267,7 +265,6 @@ describe('writing', () => {
     expect(() => typed.serde.encode({ n: 1, extra: new Set([1]) })).toThrow('extra: ')
     const lenient = rig(undefined, { allowNaN: true })
     expect(lenient.serde.encode([NaN])).toBe('[null]')
-    expect([typed.warnings, lenient.warnings]).toEqual([[], []])
   })
 })
 
@@ -275,14 +272,13 @@ describe('round trips', () => {
   const double = fc.double({ noNaN: true, noDefaultInfinity: true }).filter((each) => !Object.is(each, -0))
   const id = fc.oneof(fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }), fc.constant(AMBIGUOUS_ID))
 
-  it('every double and text comes back, without a warning', () => {
-    const { serde, warnings } = rig()
+  it('every double and text comes back', () => {
+    const { serde } = rig()
     const values = fc.array(fc.oneof(double, id.map(Number), fc.string({ unit: 'binary' })))
     fc.assert(
       fc.property(values, (value) => assert.deepEqual(roundTrip(serde, value), value)),
       RUNS,
     )
-    expect(warnings).toEqual([])
   })
 
   it('a number keeps its digits as text, and by default unless it may be a printed double', () => {

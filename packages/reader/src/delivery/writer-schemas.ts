@@ -1,5 +1,5 @@
 /** Collects the writer schemas of a batch or record and fetches them, so that decoding can then be synchronous. */
-import { registrationOf, schemaHeaderOf, warningsOf } from '@millrace/client'
+import { registrationOf, schemaHeaderOf } from '@millrace/client'
 import type { Cluster, SchemaReader, SchemaWait } from '@millrace/client'
 import type { RecordReader } from '@millrace/record'
 import type { MessageRecord, MessageSource } from '../message.ts'
@@ -19,13 +19,11 @@ export class WriterSchemas<Key, Value> {
     this.#value = registrationOf(given.value)?.readerAt({ cluster, topic, field: 'value' })
   }
 
-  /** Null for a source that uses no registry. Also sends the warnings of its serdes to this client. */
+  /** Null for a source that uses no registry. */
   static of<Key, Value>(
     cluster: Cluster,
     source: MessageSource<Key, Value>,
   ): WriterSchemas<Key, Value> | null {
-    warningsOf(source.key)?.reportTo(cluster.warnings)
-    warningsOf(source.value)?.reportTo(cluster.warnings)
     const isPlain = registrationOf(source.value) === undefined && registrationOf(source.key) === undefined
     return isPlain ? null : new WriterSchemas(cluster, source)
   }

@@ -1,6 +1,5 @@
 /** The format of `registry.generic()`, which decodes each record with its writer's schema alone. */
 import { isBytes } from '@millrace/base'
-import type { Warn } from '@millrace/client'
 import type { SerdeFormat } from '../serde-format.ts'
 import { genericAvroDecoder } from './generic-avro.ts'
 import { genericJsonDecoder } from './generic-json.ts'
@@ -9,14 +8,14 @@ import { genericProtobufDecoder } from './generic-protobuf.ts'
 const READ_ONLY =
   'registry.generic() only reads. To write, give the topic registry.avro, registry.protobuf or registry.json, or send message.raw to the topic by its name'
 
-export function genericFormat<T>(warn: Warn): SerdeFormat<T | null, T | null> {
+export function genericFormat<T>(): SerdeFormat<T | null, T | null> {
   return {
     schema: null,
     recordName: null,
     decoderFor(writer, type) {
       if (type === 'AVRO') return genericAvroDecoder(writer)
       if (type === 'PROTOBUF') return genericProtobufDecoder(writer)
-      if (type === 'JSON') return genericJsonDecoder(writer, warn)
+      if (type === 'JSON') return genericJsonDecoder(writer)
       throw new Error(`the schema type ${String(type)} is not supported`)
     },
     createSerde: (read) => ({

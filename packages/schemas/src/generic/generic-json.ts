@@ -9,7 +9,7 @@ import {
   setOwnValue,
   unsafeIntegerOf,
 } from '@millrace/base'
-import { jsonSerde, type Warn } from '@millrace/client'
+import { jsonSerde } from '@millrace/client'
 import type { SchemaSource } from '@millrace/registry'
 import { ExactNumber } from '@millrace/schema-formats'
 import { SchemaDocuments } from '@millrace/schema-formats/json'
@@ -22,13 +22,13 @@ type Schema = Readonly<Record<string, unknown>>
 const DECIMAL = 'org.apache.kafka.connect.data.Decimal'
 const BASE64 = /^[A-Za-z\d+/]*={0,2}$/
 
-export function genericJsonDecoder(writer: SchemaSource, warn: Warn): PayloadDecoder<unknown> {
+export function genericJsonDecoder(writer: SchemaSource): PayloadDecoder<unknown> {
   if (
     ![writer, ...writer.imports].some(({ text }) =>
       /"connect\.\w+"|"(?:org\.apache\.kafka\.connect|io\.debezium)\./.test(text),
     )
   ) {
-    const plain = jsonSerde(undefined, { bigNumbers: 'bigint' }, warn)
+    const plain = jsonSerde(undefined, { bigNumbers: 'bigint' })
     return (bytes, start) => {
       const payload = utf8Of(bytes, start)
       try {

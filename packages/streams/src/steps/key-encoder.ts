@@ -5,7 +5,7 @@
  * of an object's properties does not matter.
  */
 import { asBuffer, isBytes } from '@millrace/base'
-import { ConfigError, registrationOf, SerdeError, warningsOf } from '@millrace/client'
+import { ConfigError, registrationOf, SerdeError } from '@millrace/client'
 import type { Cluster, RawInput, SchemaWait, SchemaWriter, Serde } from '@millrace/client'
 import { andThen } from './maybe-async.ts'
 import type { MaybeAsync } from './maybe-async.ts'
@@ -72,7 +72,6 @@ export class KeyEncoder {
     const { met, all } = neighbors
     const isOwn = ({ key }: KeyedTopic): boolean => key === serde
     const like = met.find(isOwn) ?? met.find(({ key }) => registrationOf(key)) ?? all.find(isOwn)
-    warningsOf(serde)?.reportTo(cluster.warnings)
     this.#writer = registrationOf(serde)?.writerAt({
       cluster,
       topic: this.#topic,
