@@ -571,6 +571,30 @@ interface TopicPartition {
 }
 /** `topic-partition`, as Kafka writes it. */
 export declare function partitionName({ topic, partition }: TopicPartition): string;
+/** The rule for one option. It accepts at least the type `Value`. */
+interface Option<Value, Default = never> {
+  /** Each of these completes the sentence "NAME must be …". */
+  readonly expected: readonly string[];
+  readonly accepts: (value: unknown) => boolean;
+  readonly default?: Default;
+  readonly isRequired?: true;
+  readonly showsValue?: boolean;
+  readonly min?: number;
+  readonly max?: number;
+  readonly table?: AnyOptionTable;
+  readonly item?: AnyOption;
+  readonly alternatives?: readonly AnyOption[];
+  /** Never set. It makes the compiler compare `Value` with the interface. */
+  readonly takes?: (value: Value) => void;
+}
+type AnyOption = Option<never, unknown>;
+type AnyOptionTable = Readonly<Record<string, AnyOption>>;
+/** The options that have a default in `Table`, each with its given value or its default. */
+type OptionValues<Table, Options> = { readonly [Name in keyof Table & keyof Options as Table[Name] extends {
+  readonly default: unknown;
+} ? Name : never]: Exclude<Options[Name], undefined> | (Table[Name] extends {
+  readonly default: null;
+} ? null : never); };
 type Uuid = Brand<string, 'Uuid'>;
 /** Names the topics and groups that belong to the workers of a share group. */
 /** The consumer group in which workers read the retry topics that are named after a delay. */
@@ -962,6 +986,7 @@ declare const apis: {
             timestamp: TimestampMs;
           }[];
         }[] | null;
+        hasMissedNothing: boolean;
       }[];
     }[], readonly {
       readonly partitions: readonly {
@@ -983,6 +1008,7 @@ declare const apis: {
         readonly errorCode: number;
         readonly fetchId?: number | undefined;
         readonly hasComparedDeleted?: boolean | undefined;
+        readonly hasMissedNothing?: boolean | undefined;
         readonly highWatermark: Offset;
         readonly isTiered?: boolean | undefined;
         readonly lastStableOffset?: Offset | undefined;
@@ -1227,6 +1253,7 @@ declare const apis: {
       }[] | null;
     }[], true>;
     requireStable: Field$1<boolean, boolean, true>;
+    includeUncommitted: Field$1<boolean, boolean, true>;
   }, {
     throttleTimeMs: Field$1<number, number, true>;
     topics: Field$1<{
@@ -1260,6 +1287,7 @@ declare const apis: {
           committedLeaderEpoch: LeaderEpoch;
           metadata: string | null;
           errorCode: number;
+          isUncommitted: boolean;
         }[];
       }[];
       errorCode: number;
@@ -1272,6 +1300,7 @@ declare const apis: {
           readonly committedLeaderEpoch?: LeaderEpoch | undefined;
           readonly committedOffset: Offset;
           readonly errorCode: number;
+          readonly isUncommitted?: boolean | undefined;
           readonly metadata: string | null;
           readonly partitionIndex: number;
         }[];
@@ -1571,6 +1600,7 @@ declare const apis: {
     }[], false>;
     timeoutMs: Field$1<number, number, true>;
     validateOnly: Field$1<boolean, boolean, true>;
+    owner: Field$1<string | null, string | null, true>;
   }, {
     throttleTimeMs: Field$1<number, number, true>;
     topics: Field$1<{
@@ -1963,6 +1993,7 @@ declare const apis: {
       readonly resourcePatternType?: number | undefined;
       readonly resourceType: number;
     }[], false>;
+    knownOffset: Field$1<Offset, Offset, true>;
   }, {
     throttleTimeMs: Field$1<number, number, true>;
     results: Field$1<{
@@ -1994,6 +2025,7 @@ declare const apis: {
       readonly resourceNameFilter: string | null;
       readonly resourceTypeFilter: number;
     }[], false>;
+    knownOffset: Field$1<Offset, Offset, true>;
   }, {
     throttleTimeMs: Field$1<number, number, true>;
     filterResults: Field$1<{
@@ -2581,6 +2613,7 @@ declare const apis: {
       }[];
     }[], false>;
     validateOnly: Field$1<boolean, boolean, true>;
+    knownOffset: Field$1<Offset, Offset, true>;
   }, {
     throttleTimeMs: Field$1<number, number, true>;
     entries: Field$1<{
@@ -2654,6 +2687,8 @@ declare const apis: {
       readonly salt: Uint8Array<ArrayBufferLike>;
       readonly saltedPassword: Uint8Array<ArrayBufferLike>;
     }[], false>;
+    knownOffset: Field$1<Offset, Offset, true>;
+    isBarrier: Field$1<boolean, boolean, true>;
   }, {
     throttleTimeMs: Field$1<number, number, true>;
     results: Field$1<{
@@ -5522,8 +5557,6 @@ interface CommitMetadata {
   readonly known?: string | undefined;
   /** In a compacted topic: the log's end when the group began to read it. The group needs every tombstone from there on. */
   readonly since?: number | undefined;
-  /** The topic's partition count. The group needs every record of a partition that is added later. */
-  readonly partitions?: number | undefined;
   /** Unknown, malformed and repeated fields, kept verbatim so that rewriting the metadata preserves a newer release's fields. */
   readonly unknown?: readonly string[] | undefined;
 }
@@ -5841,7 +5874,7 @@ interface ClientOptions {
    * plaintext, unless `bootstrap` begins with `SSL://` or `SASL_SSL://`.
    */
   readonly tls?: boolean | TlsOptions | undefined;
-  /** kafkajs's name for `tls`. Options of `tls.connect` that `tls` lacks, such as `crl`, are ignored with a warning. */
+  /** kafkajs's name for `tls`. Options of `tls.connect` that `tls` lacks, such as `crl`, are rejected. */
   readonly ssl?: boolean | object | undefined;
   /**
    * SASL authentication: `{ mechanism, username, password }` for `plain`, `scram-sha-256` and `scram-sha-512`, or
@@ -5892,8 +5925,73 @@ interface ClientOptions {
   /** How connections are opened; default: over `env.net`. For tests and tunnels. */
   readonly dial?: Dial | undefined;
 }
+/** The option table of `ClientOptions`. */
+declare const CLIENT_OPTIONS: {
+  bootstrap: Option<unknown, never>;
+  findBrokers: Option<(...args: never[]) => unknown, never>;
+  tls: Option<boolean | object, never>;
+  ssl: Option<unknown, never>;
+  sasl: {
+    accepts: (value: unknown) => boolean;
+    default?: never;
+    isRequired?: true;
+    showsValue?: boolean;
+    min?: number;
+    max?: number;
+    table?: AnyOptionTable;
+    item?: AnyOption;
+    alternatives?: readonly AnyOption[];
+    takes?: (value: object) => void;
+    expected: string[];
+  };
+  clientId: Option<string, string> & {
+    readonly default: string;
+  };
+  wire: Option<"auto" | "kafka" | "native", "auto" | "kafka" | "native"> & {
+    readonly default: "auto" | "kafka" | "native";
+  };
+  connectTimeoutMs: Option<number, number> & {
+    readonly default: number;
+  };
+  requestTimeoutMs: Option<number, number> & {
+    readonly default: number;
+  };
+  apiTimeoutMs: Option<number, number> & {
+    readonly default: number;
+  };
+  unknownTopicTimeoutMs: Option<number, number> & {
+    readonly default: number;
+  };
+  noControllerTimeoutMs: Option<number, number> & {
+    readonly default: number;
+  };
+  noBrokerTimeoutMs: Option<number, number> & {
+    readonly default: number;
+  };
+  retryBackoffMs: Option<number, number> & {
+    readonly default: number;
+  };
+  retryBackoffMaxMs: Option<number, number> & {
+    readonly default: number;
+  };
+  retryPause: Option<(...args: never[]) => unknown, never>;
+  reconnectBackoffMs: Option<number, number> & {
+    readonly default: number;
+  };
+  reconnectBackoffMaxMs: Option<number, number> & {
+    readonly default: number;
+  };
+  metadataMaxAgeMs: Option<number, number> & {
+    readonly default: number;
+  };
+  log: Option<Logger, never>;
+  onEvent: Option<(...args: never[]) => unknown, never>;
+  env: Option<object, never>;
+  dial: Option<(...args: never[]) => unknown, never>;
+  sharing: Option<object, never>;
+};
 /** `ClientOptions` with the defaults filled in. Secrets are left out, because applications may print a client. */
-type ResolvedClientOptions = { readonly [Key in Exclude<keyof ClientOptions, 'bootstrap' | 'env' | 'dial' | 'sharing' | 'tls' | 'ssl' | 'sasl' | 'log' | 'findBrokers' | 'retryPause' | 'onEvent'>]-?: NonNullable<ClientOptions[Key]>; };
+type ResolvedClientOptions = OptionValues<typeof CLIENT_OPTIONS, ClientOptions>;
 /** The options that every asynchronous client call accepts. */
 interface CallOptions {
   /** Timeout for the whole call with its retries; default `apiTimeoutMs` of the client. */
@@ -6159,10 +6257,12 @@ interface FoundOffset extends TopicPartition {
 /**
  * The type of an overload's rest parameter. If `Probe` matches, the overload needs one more argument, so the compiler skips it.
  * It then stays out of the compile error. Use this type only where explicit type arguments need an overload.
+ *
+ * A probe that must not match by default has the default `unknown`. Without `strictNullChecks`, `undefined` matches every type.
  */
 type SkipOverloadIf<Probe, Match> = [Probe] extends [Match] ? [skip: never] : [];
 /**
- * `Out` is what consumers get, `In` is what producers pass; they differ only where a schema transforms.
+ * `Out` is what consumers get, `In` is what producers pass; they differ where a schema has defaults or converts.
  *
  * @example A serde of your own
  * ```ts
@@ -6184,6 +6284,8 @@ interface Serde<Out, In = Out> {
 interface SerdeValidation<Out, In = Out> {
   /** Whether validation may be asynchronous. If so, consumers await `decode` for each record before delivering it. */
   mayBeAsync(): boolean;
+  /** Whether the schema is known to convert values without an inverse, so that it can't write what it has read. */
+  isOneWay?(): boolean;
   /** Validates `value`, and throws or rejects if it is invalid. @returns null if validation finished synchronously */
   check(value: In): Promise<unknown> | null;
   /** Encodes `value` without validating it. */
@@ -6235,7 +6337,7 @@ interface TopicSerdes<Key, Value, KeyInput, ValueInput> {
   readonly value?: Serde<Value, ValueInput>;
 }
 /** Declares the types of all topics that match a pattern, for `subscribe`, `run`, `runBatches` and `transform`. */
-export declare function topic<Key = Buffer | null, Value = Buffer | null, NameLength = undefined>(pattern: RegExp & {
+export declare function topic<Key = Buffer | null, Value = Buffer | null, NameLength = unknown>(pattern: RegExp & {
   readonly length?: NameLength;
 }, serdes?: TopicSerdes<Key, Value, never, never>, ...skip: SkipOverloadIf<NameLength, number>): TypedPattern<Key, Value>;
 /**
@@ -6908,7 +7010,7 @@ export declare class Admin {
   findPendingOffsets(group: string, partitions: readonly WithTopicRef<TopicPartition>[], options?: CallOptions): Promise<TopicPartition[]>;
   /**
    * Sets a group's committed offsets. The group must have no members. The offsets −1 and −2, which kafkajs commits,
-   * leave the group without an offset. They cause a warning unless you pass `allowNegative`.
+   * leave the group without an offset. They are rejected unless you pass `allowNegative`.
    * The option `metadata` is stored with each offset; it is empty by default.
    *
    * Each offset gets its leader epoch, so that consumers notice a later loss of records (KIP-320). It is stored without
@@ -6959,7 +7061,7 @@ export declare class Admin {
    * @param transaction as `describeProducers` returns it
    * @throws BrokerError INVALID_PRODUCER_EPOCH, TRANSACTION_COORDINATOR_FENCED
    */
-  abortTransaction(transaction: WithTopicRef<TransactionToAbort>, options?: CallOptions): Promise<void>;
+  abortTransaction(target: WithTopicRef<TransactionToAbort>, options?: CallOptions): Promise<void>;
   /** Describes the cluster's id, controller and unfenced brokers. `includeFenced` adds the fenced brokers. */
   describeCluster(options?: DescribeClusterOptions): Promise<ClusterDescription>;
   /** All registered brokers, sorted by id. Includes fenced brokers if the cluster reports them. */
@@ -7049,7 +7151,7 @@ export declare class Admin {
    * ```
    * @throws BrokerError INVALID_REQUEST
    */
-  alterClientQuotas(alterations: readonly QuotaAlteration[], options?: ValidateOptions): Promise<void>;
+  alterClientQuotas(changes: readonly QuotaAlteration[], options?: ValidateOptions): Promise<void>;
   /**
    * The quotas of the entities that match every component of `filter`. With `strict`, entities that have further
    * components are left out. Defaults are listed as entities of their own.
@@ -7195,8 +7297,9 @@ interface SchemaIssue {
     readonly key: PropertyKey;
   })[] | undefined;
 }
-/** What a caller has to pass for this schema: the type before transformations and defaults. */
-type SchemaInput<Schema extends StandardSchema> = NonNullable<Schema['~standard']['types']>['input'];
+/** What a producer passes for this schema: the type before defaults, or the type that consumers get. */
+type SchemaInput<Schema extends StandardSchema> = WithOutput<NonNullable<Schema['~standard']['types']>['input'], SchemaOutput<Schema>>;
+type WithOutput<Input, Output> = [Output] extends [Input] ? Input : Input | Output;
 /** What validation gives back: the type after transformations and defaults. */
 type SchemaOutput<Schema extends StandardSchema> = NonNullable<Schema['~standard']['types']>['output'];
 /** The base class of all client errors: `if (error instanceof MillraceError && error.retriable) …`. */
@@ -7292,6 +7395,11 @@ interface TracingOptions {
    */
   readonly tracing?: boolean | OpenTelemetryApi | undefined;
 }
+/** What a consumer gets for a `T` that was sent as JSON: a `Date` is a string, and an object with `toJSON` is that method's result. */
+type JsonOf<T> = [T] extends [Converted<T>] ? T : Converted<T>;
+type Converted<T> = T extends string | number | boolean | bigint | ((...args: never) => unknown) ? T : T extends {
+  toJSON(key: string): infer Json;
+} ? Json : T extends readonly (infer Item)[] ? Item[] extends T ? T extends unknown[] ? Converted<Item>[] : readonly Converted<Item>[] : { [At in keyof T]: Converted<T[At]>; } : T extends object ? { [Name in keyof T]: Converted<T[Name]>; } : T;
 /** Options of the serde `json`. */
 interface JsonOptions {
   /**
@@ -7302,11 +7410,16 @@ interface JsonOptions {
   /**
    * How consumers get a number that a double can't hold. `bigint`: each integer beyond 2^53 is a `bigint`, and producers accept
    * any `bigint`. `string`: such integers and longer decimals are strings. `round`: all are the nearest double. By default, an
-   * integer is a `bigint` if a number would have other digits, and a decimal is rounded with a warning.
+   * integer is a `bigint` if a number would have other digits, and a decimal of more than 17 digits is an error.
    */
   readonly bigNumbers?: 'bigint' | 'string' | 'round' | undefined;
-  /** If true, producers store NaN, infinities and invalid dates as null, with a warning. By default, they reject them. */
+  /** If true, producers store NaN, infinities and invalid dates as null. By default, they reject them. */
   readonly allowNaN?: boolean | undefined;
+}
+/** The serde `json<T>()`. Consumers get the JSON form of a `T`, which producers accept too. State gives back the `T` itself. */
+interface JsonSerde<T> extends Serde<JsonOf<T>, T | JsonOf<T>> {
+  /** Exists only as a type. */
+  readonly '~value': T;
 }
 /** Anything that JSON can hold; a consumer gets `unknown`. */
 export declare function json(): Serde<unknown>;
@@ -7321,7 +7434,7 @@ export declare function json(): Serde<unknown>;
  */
 export declare function json<Schema extends StandardSchema>(schema: Schema, options?: JsonOptions): Serde<SchemaOutput<Schema>, SchemaInput<Schema>>;
 /** JSON of type `T` without validation: for trusted topics, when every microsecond counts. @throws ConfigError */
-export declare function json<T>(options?: JsonOptions): Serde<T>;
+export declare function json<T>(options?: JsonOptions): JsonSerde<T>;
 /**
  * Adds null to the values of `inner`, for tombstones of a compacted topic and for optional keys.
  *
@@ -7344,7 +7457,7 @@ type EveryTopic = Topic<never, never, unknown, unknown, never>;
  * A topic's name. The compiler infers `Probe` only if the argument is a name; otherwise it stays `never`. The probe is a topic, so
  * that a mock which takes names and typed topics covers it. Utility types, where `Probe` is `unknown`, see only typed topics.
  */
-type TopicName<Probe> = [Probe] extends [{}] ? string | (EveryTopic & {
+type TopicName<Probe> = [Probe] extends [object] ? string | (EveryTopic & {
   readonly charAt: Probe;
 }) : never;
 /** Like `TopicName`, for a pattern. */
@@ -7455,9 +7568,8 @@ interface SubscribeOptions {
   /** `false` is another way to say `commit: 'manual'`. */
   readonly autoCommit?: boolean | undefined;
   /**
-   * What happens to a loop's current message when the loop exits by `break` or by an error. `done`, the default: it
-   * counts as processed as soon as a new loop on this reader asks for the next message. `again`: the new loop gets it
-   * again.
+   * Where a new loop continues after a loop has exited by `break` or by an error. `again`: at that loop's message. `done`: after it.
+   * Default: the new loop throws, unless you have committed the message.
    */
   readonly unfinished?: Unfinished | undefined;
   /** Aborting ends the loop after the current message, commits what was processed, and leaves the group at once. */
@@ -7549,8 +7661,8 @@ interface ReadOptions {
    */
   readonly missingTopic?: MissingTopic | undefined;
   /**
-   * What happens to the current message if a loop exits. `done`, the default: a new loop continues after that message.
-   * `again`: the message is delivered again.
+   * Where a new loop continues after a loop has exited by `break` or by an error. `again`: at that loop's message. `done`: after it.
+   * Default: the new loop throws, and so do `position` and `positions`.
    */
   readonly unfinished?: Unfinished | undefined;
   /** Aborting makes iteration throw the signal's reason. */
@@ -7809,7 +7921,7 @@ export declare class Message<Key, Value, Name extends string = string> {
   get raw(): RawMessage;
   /** The record's headers, in the producer's order; keys may repeat. */
   get headers(): MessageHeader[];
-  /** The value of the first header with this key, as text; undefined if there is none, null if its value is null. */
+  /** The value of the first header with this key, as text; undefined if there is none, null if its value is null. @throws SerdeError if it is not UTF-8 */
   header(key: string): string | null | undefined;
   /**
    * A plain object with everything decoded. Never throws: bigints become strings, and a field that can't be decoded or
@@ -7820,7 +7932,7 @@ export declare class Message<Key, Value, Name extends string = string> {
 declare class WriterSchemas<Key, Value> {
   #private;
   private constructor();
-  /** Null for a source that uses no registry. Also sends the warnings of its serdes to this client. */
+  /** Null for a source that uses no registry. */
   static of<Key, Value>(cluster: Cluster, source: MessageSource<Key, Value>): WriterSchemas<Key, Value> | null;
   get isReady(): boolean;
   /** Collects the records' schema ids, up to the first malformed record, and returns a source that decodes them. */
@@ -8035,6 +8147,8 @@ declare class PartitionCursor {
   advanceTo(offset: number, epoch: LeaderEpoch): void;
   /** Like `advanceTo`, for offsets that hold no message: transaction markers, and aborted or compacted records. */
   skipTo(offset: number, epoch: LeaderEpoch): void;
+  /** Like `skipTo`, for offsets below the log start offset. Fetching continues there. */
+  skipDeleted(logStartOffset: number): void;
   /** Starts at a committed offset. The leader compares the epoch with its history, and reports a truncation (KIP-320). */
   resumeAt(offset: number, epoch: LeaderEpoch): void;
   clearStopPosition(): void;
@@ -8230,8 +8344,8 @@ interface PipeOptions<Item> {
 /** A partition: its number if the reader has one topic, else topic and number. */
 type PartitionRef = number | TopicPartition;
 /**
- * Iterate over it for messages, or over `batches()`. Leaving the loop keeps the position: another loop continues where
- * the last one stopped. Iteration throws
+ * Iterate over it for messages, or over `batches()`. Leaving the loop keeps the position. Iteration throws
+ * - `ConfigError` if an earlier loop was left at a message, unless `unfinished` says where to continue,
  * - `OffsetOutOfRangeError` when the next record is gone, unless `offsetReset` allows that,
  * - `CorruptBatchError` for a batch with a wrong checksum or structure that the broker does not repair,
  * - `UnreadableBatchError` for a compression or format that this version cannot read,
@@ -8284,11 +8398,13 @@ export declare class Reader<Key, Value, Item = Message<Key, Value>, Batch = Mess
   resume(partitions?: readonly PartitionRef[]): void;
   /** Whether this partition is paused. */
   isPaused(partition: PartitionRef): boolean;
-  /** Offset of the next message of a partition; null until it was looked up. */
+  /** Offset of the next message of a partition; null until it was looked up. @throws ConfigError as `positions` does */
   position(partition: PartitionRef): number | null;
   /**
    * The next offset of each partition. Save it, as JSON if you like, and pass it to `read` as `from`. Partitions
    * without a known position yet are left out.
+   *
+   * @throws ConfigError if a loop was left at a message, unless `unfinished` says where to continue
    */
   get positions(): Required<PartitionOffset>[];
   /**
@@ -8307,7 +8423,7 @@ type MessageOrBatch<Key, Value> = Message<Key, Value> | MessageBatch<Key, Value>
 /**
  * Iterate over it for messages, or over `batches()`; several loops share the work. A message counts as processed when
  * its loop asks for the next one. If a loop exits by `break` or an error, its message goes to another loop if there is
- * one. Otherwise it stays uncommitted, and `unfinished` says whether a later loop gets it again. The member keeps its
+ * one. Otherwise it stays uncommitted, and a later loop throws unless `unfinished` says where to continue. The member keeps its
  * partitions until it is closed, or until the same consumer subscribes to the topic again.
  *
  * Joining happens with the first request for a message. Iteration ends when the reader is closed or its signal aborts.
@@ -8334,7 +8450,7 @@ export declare class GroupReader<Key, Value, Item = Message<Key, Value>, Batch =
   [Symbol.asyncIterator](): AsyncIterator<Item>;
   /**
    * Writes the messages to a stream, and commits only what the stream has confirmed. See `Reader.pipeTo`. Use it instead of
-   * `pipeline(reader, sink)` and `Readable.from(reader)`, which read ahead, so that commits include buffered messages.
+   * `pipeline(reader, sink)` and `Readable.from(reader)`, which read ahead, and throw with automatic commits.
    */
   pipeTo(sink: Sink | SinkFactory, options?: PipeOptions<Item>): Promise<void>;
   /**
@@ -9100,8 +9216,8 @@ interface Attempt extends BatchAttempt {
   /** Where the message was first stored. It stays the same through retries and redrives. A timer has no origin of its own. */
   readonly origin: Origin;
   /**
-   * Identifies the message or timer within the group, as a key for idempotent side effects. It is the same in every attempt, also
-   * after a crash. A redrive to the source topic creates a new message, with a new id.
+   * Identifies the message or timer, as a key for idempotent side effects. It is the same in every attempt, also after a crash or a
+   * redrive, and differs in a recreated topic. A redrive to the source topic creates a new message, with a new id.
    */
   readonly id: string;
 }
@@ -9263,6 +9379,8 @@ interface QueryOptions extends CallOptions {
 type QueryResult<Value> = {
   readonly isLocal: true;
   readonly value: Value | undefined;
+  readonly partition?: undefined;
+  readonly member?: undefined;
 } | {
   readonly isLocal: false;
   readonly partition: number;
@@ -9562,9 +9680,15 @@ interface Aggregation<Item, Sum> {
   /** Merges the aggregates of two sessions. Required for session windows. */
   readonly merge?: ((earlier: Sum, later: Sum) => NoInfer<Sum>) | undefined;
   /** How aggregates are stored. Default: JSON that also keeps Date, Set, Map, bigint and bytes. */
-  readonly serde?: Serde<NoInfer<Sum>> | undefined;
+  readonly serde?: Serde<NoInfer<Sum>> | JsonSerde<NoInfer<Sum>> | undefined;
   /** `final`, the default: one result when a window closes. `updates`: one for each record. */
   readonly emit?: 'final' | 'updates' | undefined;
+  /**
+   * If true, `add` changes the aggregate itself instead of a copy, which is faster for a large one. You promise that `add` has no
+   * side effects, shares no object of the aggregate with the program or with another part of it, and returns what the serde gives
+   * back unchanged. Default false.
+   */
+  readonly inPlace?: boolean | undefined;
 }
 /** Options of `consumer.aggregate`. */
 interface AggregateOptions<Key, Value, Sum> extends WindowedOptions<Message<Key, Value>>, Aggregation<Message<Key, Value>, Sum> {
@@ -9664,8 +9788,8 @@ interface StreamAggregateOptions<Item, Sum> extends Aggregation<Item, Sum> {
   readonly order?: RecordOrder | undefined;
 }
 /** Options of a stream's `aggregate` without a window. */
-interface TotalOptions<Item, Sum> extends Pick<StreamAggregateOptions<Item, Sum>, 'initial' | 'add' | 'serde' | 'order'> {
-  /** Leave it out. A key's total is kept for ever, and no record is late. */
+interface TotalOptions<Item, Sum> extends Pick<StreamAggregateOptions<Item, Sum>, 'initial' | 'add' | 'serde' | 'inPlace' | 'order'> {
+  /** Leave it out. A key's total is kept until `add` returns null, and no record is late. */
   readonly window?: undefined;
   /** How long records wait for older ones, with the order `event-time`. Still older ones are added at once. Default 1,000. */
   readonly graceMs?: number | undefined;
@@ -9693,7 +9817,7 @@ interface TableJoinOptions<Value, RowMessage, Row, Result, Kind> extends SourceO
 }
 /** The second argument of the handlers of a stream's `process`. */
 interface ProcessContext<Result> extends Omit<StateAttempt, 'origin'> {
-  /** Passes a value to the next step, with the current key and event time, when the handler has ended. Don't change it until then. */
+  /** Passes a copy of the value to the next step, with the current key and event time, when the handler has ended. */
   readonly emit: (value: Result) => void;
   /** Writes to other topics, exactly once. */
   readonly output: Output;
@@ -9799,6 +9923,10 @@ export declare class ScheduledMessages {
  * }, { stores: [balances] })
  * ```
  */
+export declare function store<Value>(name: string, serde: JsonSerde<Value>, options?: {
+  readonly ttlMs?: number | undefined;
+}): Store<Value>;
+/** Declares a store with any other serde. @throws ConfigError */
 export declare function store<Value, Input = Value>(name: string, serde: Serde<Value, Input>, options?: {
   readonly ttlMs?: number | undefined;
 }): Store<Value, Input>;
@@ -9838,8 +9966,8 @@ declare class Stream<Key, Value> {
   filterValues(keeps: (value: Value) => boolean | Promise<boolean>): Stream<Key, Value>;
   /** Replaces each record's value. `valueOf` may be asynchronous. */
   map<Result>(valueOf: (record: StreamRecord<Key, Value>) => Result): Stream<Key, Awaited<Result>>;
-  /** Calls `valueOf` for several records at once, and passes the results on in the records' order. */
-  map<Result>(name: string, valueOf: (record: StreamRecord<Key, Value>) => Result, options: MapOptions): Stream<Key, Awaited<Result>>;
+  /** Calls `valueOf` for several records at once, and passes the results on in the records' order. `signal` aborts when a call's result is no longer wanted. */
+  map<Result>(name: string, valueOf: (record: StreamRecord<Key, Value>, attempt: Pick<Attempt, 'signal'>) => Result, options: MapOptions): Stream<Key, Awaited<Result>>;
   /** Replaces each record by any number of records with the same key and time. */
   flatMap<Result>(valuesOf: (record: StreamRecord<Key, Value>) => readonly Result[] | Promise<readonly Result[]>): Stream<Key, Result>;
   /** Changes the key. Records pass through the repartition topic `store.GROUP._by-NAME`. */
@@ -9850,12 +9978,12 @@ declare class Stream<Key, Value> {
   /** Keeps only the first of a key's records with the same id. */
   deduplicate(name: string, options: DeduplicateOptions<StreamRecord<Key, Value>>): Stream<Key, Value>;
   /** Aggregates each key's records in tumbling, hopping, session or calendar windows. */
-  aggregate<Sum, Window = undefined, Initial = undefined>(name: string, options: StreamAggregateOptions<StreamRecord<Key, Value>, Sum> & {
+  aggregate<Sum, Window = undefined, Initial = unknown>(name: string, options: StreamAggregateOptions<StreamRecord<Key, Value>, Sum> & {
     readonly window?: Window;
     readonly initial?: Initial;
   }, ...skip: SkipOverloadIf<[Window, Initial], [undefined, object]>): Stream<Key, WindowResult<Sum>>;
   /** Without a window, replaces each record's value by the running total of its key. `run.query(name, key)` reads the latest. */
-  aggregate<Sum, Window = undefined>(name: string, options: TotalOptions<StreamRecord<Key, Value>, Sum> & {
+  aggregate<Sum, Window = unknown>(name: string, options: TotalOptions<StreamRecord<Key, Value>, Sum> & {
     readonly window?: Window;
   }, ...skip: SkipOverloadIf<Window, object>): Stream<Key, Sum>;
   /** Pairs the records of two co-partitioned streams that have the same key and are close in event time. */
@@ -9964,7 +10092,7 @@ export declare class Jobs<Key = Buffer | null, Value = Buffer | null> {
    */
   list(options: ListJobsOptions): Promise<Job<Key, Value>[]>;
   /**
-   * Finds a job by its `attempt.id`, which is `TOPIC/PARTITION/OFFSET`, or a scheduled job that was not sent yet by its schedule id.
+   * Finds a job by its `attempt.id` or by `TOPIC/PARTITION/OFFSET`, or a scheduled job that was not sent yet by its schedule id.
    * Unless the job is still in its first delivery, this reads the queue's unfinished retries and its dead letters.
    *
    * @returns null if there is no such job, or it is finished
@@ -10393,4 +10521,4 @@ export declare function startEmbeddedServer<HasRegistry extends boolean | undefi
 }): Promise<[HasRegistry] extends [true] ? RunningServer & {
   readonly schemaRegistryUrl: string;
 } : RunningServer>;
-export type { Acks, Acl, AclFilter, AclOperation, AclPatternType, AclPermission, AclResourceType, AggregateOptions, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrakeStatus, BreakerOptions, BrokerDescription, BulkRecords, CallOptions, CancelByOwnerOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClientQuotas, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CorruptRange, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, DiscardOptions, DiscardPlan, Disposal, ElectionOutcome, ElectionType, EnableDeadLettersOptions, EncodedField, Failure, FencedProducer, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOffset, GroupOffsetOptions, GroupOffsets, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, HeldLetters, IsolationLevel, Job, JobAttempt, JobCounts, JobHandler, JobRetryOptions, JobState, JobsOptions, JoinOptions, KeyState, KeyTimers, LateRecord, LetterCount, LetterEdit, LetterPlace, LetterSelection, ListJobsOptions, ListLettersOptions, ListScheduledOptions, ListTransactionsOptions, Logger, MessageHeader, MessageOf, MillraceErrorCode, MissingTopic, NewAcl, NewPartitions, NewTopic, NewVoter, NodeScrub, OffsetQuery, OffsetReset, OffsetSpec, OffsetTarget, OngoingReassignment, OpenTelemetryApi, Origin, Output, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PipeOptions, PipelineOptions, PlannedError, Position, ProcessContext, ProducerDescription, ProducerOptions, ProducerRecord, QueryOptions, QueryResult, QuorumDescription, QuorumEndpoint, QuorumReplica, QuotaAlteration, QuotaEntity, QuotaKey, RateLimitOptions, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordFor, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunSchedulerOptions, RunStatus, RunningCluster, RunningNode, RunningServer, SaslOptions, ScheduleOptions, ScheduleResult, ScheduleStatus, ScheduledMessage, SchedulerOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, ScramMechanism, ScramPassword, ScramUser, ScrubDescription, SendManyResult, Serde, ServerOptions, Sink, SinkFactory, StandardSchema, StartupErrorCode, StateAttempt, StateHandler, StateStatus, Store, StoredRange, Stream, StreamRecord, SubscribeOptions, TableChange, TableOptions, Timer, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicRef, TopicSerdes, Transaction, TransactionDescription, TransactionListing, TransactionToAbort, TransformHandler, TransformOptions, TypedPattern, Unfinished, ValidateOptions, VoterKey, WatermarkStatus, WindowQueryOptions, WindowResult, WorkOptions };
+export type { Acks, Acl, AclFilter, AclOperation, AclPatternType, AclPermission, AclResourceType, AggregateOptions, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrakeStatus, BreakerOptions, BrokerDescription, BulkRecords, CallOptions, CancelByOwnerOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClientQuotas, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CorruptRange, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, DiscardOptions, DiscardPlan, Disposal, ElectionOutcome, ElectionType, EnableDeadLettersOptions, EncodedField, Failure, FencedProducer, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOffset, GroupOffsetOptions, GroupOffsets, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, HeldLetters, IsolationLevel, Job, JobAttempt, JobCounts, JobHandler, JobRetryOptions, JobState, JobsOptions, JoinOptions, JsonOf, JsonSerde, KeyState, KeyTimers, LateRecord, LetterCount, LetterEdit, LetterPlace, LetterSelection, ListJobsOptions, ListLettersOptions, ListScheduledOptions, ListTransactionsOptions, Logger, MessageHeader, MessageOf, MillraceErrorCode, MissingTopic, NewAcl, NewPartitions, NewTopic, NewVoter, NodeScrub, OffsetQuery, OffsetReset, OffsetSpec, OffsetTarget, OngoingReassignment, OpenTelemetryApi, Origin, Output, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PipeOptions, PipelineOptions, PlannedError, Position, ProcessContext, ProducerDescription, ProducerOptions, ProducerRecord, QueryOptions, QueryResult, QuorumDescription, QuorumEndpoint, QuorumReplica, QuotaAlteration, QuotaEntity, QuotaKey, RateLimitOptions, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordFor, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunSchedulerOptions, RunStatus, RunningCluster, RunningNode, RunningServer, SaslOptions, ScheduleOptions, ScheduleResult, ScheduleStatus, ScheduledMessage, SchedulerOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, ScramMechanism, ScramPassword, ScramUser, ScrubDescription, SendManyResult, Serde, ServerOptions, Sink, SinkFactory, StandardSchema, StartupErrorCode, StateAttempt, StateHandler, StateStatus, Store, StoredRange, Stream, StreamRecord, SubscribeOptions, TableChange, TableOptions, Timer, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicRef, TopicSerdes, Transaction, TransactionDescription, TransactionListing, TransactionToAbort, TransformHandler, TransformOptions, TypedPattern, Unfinished, ValidateOptions, VoterKey, WatermarkStatus, WindowQueryOptions, WindowResult, WorkOptions };

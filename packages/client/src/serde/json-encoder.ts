@@ -174,7 +174,7 @@ const hiddenStates = new WeakMap<object, string | null>()
 
 /**
  * Finds the getters and private fields of the object's class. Only the class's source text shows the latter.
- * @internal @returns a description of what the object's properties lack, or null
+ * @returns a description of what the object's properties lack, or null
  */
 export function hiddenStateOf(value: object): string | null {
   const prototype = Object.getPrototypeOf(value) as object | null
