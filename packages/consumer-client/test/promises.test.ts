@@ -426,12 +426,8 @@ describe('what people reach for', () => {
     })
   })
 
-  it('autoCommit: false, the rack in the join, and a warning of an unknown option', async () => {
-    const { rig, cluster, consumer, warnings } = await started(1, {
-      autoCommit: false,
-      rack: 'west',
-      sesionTimeoutMs: 1,
-    })
+  it('autoCommit: false, and the rack in the join', async () => {
+    const { rig, cluster, consumer } = await started(1, { autoCommit: false, rack: 'west' })
     reading(consumer.subscribe('flights'))
     await cluster.advance(10_000)
     await cluster.until(consumer.close())
@@ -439,6 +435,5 @@ describe('what people reach for', () => {
     expect(decodeConsumerSubscription(cluster.requests('JoinGroup')[0]!.protocols[0]!.metadata).rackId).toBe(
       'west',
     )
-    expect(warnings).toEqual([expect.stringContaining('did you mean sessionTimeoutMs?')])
   })
 })

@@ -21,7 +21,7 @@ const admin = new Admin(options)
 const producer = new Producer(options)
 const transactional = new Producer({ ...options, transactionalId })
 const consumers = [
-  new Consumer({ ...options, group, instanceId: 'one', rack: hostile('rack') }),
+  new Consumer({ ...options, group, groupInstanceId: 'one', rack: hostile('rack') }),
   new Consumer({ ...options, group: 'mailer' }),
   new Consumer({ ...options, group: 'failing' }),
 ]

@@ -155,12 +155,10 @@ volumeTest('does not blame a member for a rebalance that waited for its coordina
 sampledTests(1, [
   ['sync', ({ value }) => ({ value })],
   ['async', async ({ value }) => [{ value }]],
-])('warns once of returned records (%s)', (_, handler) =>
-  withInvoices(async ({ sim, send, consumer, warnings }) => {
+])('fails if the handler returns records (%s)', (_, handler) =>
+  withInvoices(async ({ send, consumer }) => {
     await send(3)
-    const run = consumer().transform(orders, handler)
-    await sim.waitFor(() => run.status().handled === 3)
-    expect(warnings).toEqual([expect.stringContaining('output.send')])
+    await expect(consumer().transform(orders, handler).done).rejects.toThrow('output.send')
   }),
 )
 
