@@ -16,6 +16,11 @@ export const shareGroupDifferences: readonly [string, AcceptedDifference][] = [
       3: 'null v new -1 trace=t __dlq.errors.topic=t __dlq.errors.partition=0 __dlq.errors.offset=0 __dlq.errors.group=GROUP __dlq.errors.delivery.count=1 __dlq.errors.message=Offset rejected by client.',
     },
   ),
+  differing(
+    'share offsets: they are deleted with their topic',
+    'the group needs every record of a recreated topic; Kafka treats it as a topic that the group has never read',
+    { 4: "offsets v1: NONE 'u:0 NONE start 0 lag 0'" },
+  ),
   differing('share sessions: bad ids are rejected', 'no group can have an empty id', {
     3: 'a opens with an empty group id: INVALID_REQUEST',
     4: 'a acknowledges with an empty group id: INVALID_REQUEST',

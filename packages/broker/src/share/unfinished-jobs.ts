@@ -97,6 +97,7 @@ export class UnfinishedJobs {
   async #findAll(partitions: readonly AskedPartition[]): Promise<(UnfinishedJob | null)[] | null> {
     const image = this.#options.image()
     const topics = [...Map.groupBy(partitions, ({ topicId }) => topicId)].map(([topicId, ofTopic]) => ({
+      name: ofTopic[0]!.topic,
       topicId,
       partitions: ofTopic.map(({ index }) => index),
     }))

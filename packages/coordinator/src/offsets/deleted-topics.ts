@@ -50,7 +50,11 @@ export class DeletedTopics {
     }
     // Share groups know topics by id, so their state does no harm until `OffsetExpiry` deletes what doesn't fit here.
     for (const group of this.#store.shareGroups())
-      tombstones.addShareTopics(group, (id) => now.byId(id) === undefined && before.byId(id) !== undefined)
+      tombstones.addDeletedShareTopics(
+        group,
+        before,
+        (id) => now.byId(id) === undefined && before.byId(id) !== undefined,
+      )
     this.#writeTombstones(turn, tombstones)
   }
 

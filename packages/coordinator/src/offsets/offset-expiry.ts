@@ -9,7 +9,7 @@
  *
  * What remains of a deleted offset is in `former-offsets.ts`.
  *
- * A share group never expires. Only its state in deleted topics is removed.
+ * A share group never expires. Only its state in deleted topics is removed, and it keeps their names.
  *
  * Invariant: all these times are in the log, so a new coordinator neither delays nor hastens an expiry.
  */
@@ -118,7 +118,11 @@ export class OffsetExpiry {
     const isDeleted = (missingId: Uuid): boolean =>
       monoMs - this.#loadedAtMonoMs >= idleMs || this.#live.cluster.isTopicDeleted?.(missingId) === true
     if (group.share !== null)
-      return tombstones.addShareTopics(group.share, (id) => topics.byId(id) === undefined && isDeleted(id))
+      return tombstones.addDeletedShareTopics(
+        group.share,
+        topics,
+        (id) => topics.byId(id) === undefined && isDeleted(id),
+      )
     const start = this.#retentionStart(group, settledMs - idleMs)
     if (start === null) return true
     const { pending } = this.#live.store

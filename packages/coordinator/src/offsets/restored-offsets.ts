@@ -1,6 +1,6 @@
 /**
  * After the restore of a partial backup, rewinds the committed offsets that lie beyond the end of a stale partition. New records get
- * those offsets, so the group would skip them. The same goes for the state of share-partitions.
+ * those offsets, so the group would skip them. The same goes for expired offsets, and for the state of share-partitions.
  *
  * After any restore, old offsets begin their retention again. Otherwise those of an old backup would expire at once.
  *
@@ -14,6 +14,7 @@ import type { GroupStore } from '../group-store.ts'
 import type { TopicsView } from '../message.ts'
 import { truncateState } from '../share/state-batches.ts'
 import { stateRecord, type StoredShareGroup } from '../share/stored-share-group.ts'
+import type { OffsetKey } from '../stored-group.ts'
 
 /** The write is rejected until the restored partition has enough in-sync replicas. */
 const RETRY_MS = 250
@@ -39,15 +40,16 @@ export class RestoredOffsets {
     const commitTimestamp = turn.now.wallMs as TimestampMs
     let oldCount = 0
     const records = [...this.#store.shareGroups()].flatMap((group) => [...rewindShareGroup(group, topics)])
+    for (const { key, value } of this.#store.former.records()) {
+      const rewound = topics.byName(key.topic)?.id === value!.topicId && rewindOffset(topics, key, value!)
+      if (rewound) records.push(coordinatorRecord('FormerOffset', key, { ...value!, ...rewound }))
+    }
     for (const { groupId: group, offsets } of this.#store.groups()) {
       for (const [topic, ofTopic] of offsets) {
         for (const [partition, committed] of ofTopic) {
-          const offset = topics.byName(topic)?.partitions[partition]?.head?.staleEndOffset
-          const isBeyondEnd = offset !== undefined && offset >= 0 && committed.offset > offset
+          const rewound = rewindOffset(topics, { group, topic, partition }, committed)
           const isOld = commitTimestamp - committed.commitTimestamp > offsetsRetentionMs * OLD_SHARE
-          if (!isBeyondEnd && (!isOld || ++oldCount > RENEWALS_PER_WRITE_MAX)) continue
-          // The epoch and the metadata of a rewound offset describe records that are lost.
-          const rewound = isBeyondEnd && { offset, leaderEpoch: NO_LEADER_EPOCH, metadata: '' }
+          if (rewound === null && (!isOld || ++oldCount > RENEWALS_PER_WRITE_MAX)) continue
           const value = { ...committed, ...rewound, commitTimestamp }
           records.push(coordinatorRecord('OffsetCommit', { group, topic, partition }, value))
         }
@@ -58,6 +60,18 @@ export class RestoredOffsets {
     if (records.length > 0)
       turn.write({ records, onAppended: () => (this.nextMonoMs = afterWriteMonoMs), onRefused: () => {} })
   }
+}
+
+/** @returns the fields to replace; null unless the offset lies beyond the end of a stale partition */
+function rewindOffset(
+  topics: TopicsView,
+  { topic, partition }: OffsetKey,
+  stored: { readonly offset: number },
+) {
+  const offset = topics.byName(topic)?.partitions[partition]?.head?.staleEndOffset
+  if (offset === undefined || offset < 0 || stored.offset <= offset) return null
+  // The epoch and the metadata describe records that are lost.
+  return { offset, leaderEpoch: NO_LEADER_EPOCH, metadata: '' }
 }
 
 function* rewindShareGroup(group: StoredShareGroup, topics: TopicsView): Generator<CoordinatorRecord> {

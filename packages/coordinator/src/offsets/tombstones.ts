@@ -3,7 +3,8 @@ import { NO_LEADER_EPOCH, type Offset, type TimestampMs, type Uuid, ZERO_UUID } 
 import { coordinatorRecord, type CoordinatorRecord } from '@millrace/protocol'
 import type { FormerOffsets } from './former-offsets.ts'
 import type { ReadonlyPendingOffsets } from '../pending-offsets.ts'
-import type { ShareGroupRecord, StoredShareGroup } from '../share/stored-share-group.ts'
+import type { TopicsView } from '../message.ts'
+import { type ShareGroupRecord, type StoredShareGroup, topicRecord } from '../share/stored-share-group.ts'
 import type { FormerOffset, OffsetKey, StoredGroup } from '../stored-group.ts'
 
 /**
@@ -70,14 +71,40 @@ export class Tombstones {
     this.#bytes += records.length * (RECORD_OVERHEAD_BYTES + groupId.length)
   }
 
-  /** Adds tombstones for a share group's state in some topics. Returns false if they don't all fit. */
-  addShareTopics(group: StoredShareGroup, isDeleted: (topicId: Uuid) => boolean): boolean {
-    for (const topicId of group.topics.keys())
-      if (isDeleted(topicId) && !this.#addShareRecords(group.topicRecords(topicId))) return false
-    return true
+  /**
+   * Adds tombstones for a share group's state in deleted topics, but keeps one topic record for each name. Returns false if the
+   * records don't all fit.
+   * @param known has the names that the records of an earlier release lack
+   */
+  addDeletedShareTopics(
+    group: StoredShareGroup,
+    known: TopicsView,
+    isDeleted: (topicId: Uuid) => boolean,
+  ): boolean {
+    const deleted: { readonly topicId: Uuid; readonly name: string }[] = []
+    for (const [topicId, { name, initialPartitionCount }] of group.topics) {
+      if (this.isFull) return false
+      const unnamed = name === '' && initialPartitionCount !== null ? known.byId(topicId) : undefined
+      if (unnamed !== undefined) {
+        this.records.push(topicRecord(group.groupId, unnamed, initialPartitionCount!))
+        this.#bytes += RECORD_OVERHEAD_BYTES + group.groupId.length + unnamed.name.length
+      }
+      if (isDeleted(topicId)) deleted.push({ topicId, name: unnamed?.name ?? name })
+    }
+    if (deleted.length === 0) return true
+    const keptNames = new Set(
+      [...group.topics].flatMap(([topicId, { name }]) => (isDeleted(topicId) ? [] : name)),
+    )
+    return deleted.every(({ topicId, name }) => {
+      const keepsName = name !== '' && !keptNames.has(name)
+      keptNames.add(name)
+      const records = group.topicRecords(topicId)
+      return this.addShareRecords([...records].filter(({ type }) => !keepsName || type !== 'ShareGroupTopic'))
+    })
   }
 
-  #addShareRecords(records: Iterable<ShareGroupRecord>): boolean {
+  /** Adds a tombstone for each record. Returns false if they don't all fit. */
+  addShareRecords(records: Iterable<ShareGroupRecord>): boolean {
     for (const record of records) {
       if (this.isFull) return false
       this.records.push({ ...record, value: null })
@@ -88,7 +115,7 @@ export class Tombstones {
 
   /** Adds tombstones for all of the group's records. Returns false if they don't all fit. */
   addGroup(group: StoredGroup, pending: ReadonlyPendingOffsets): boolean {
-    if (this.isFull || !this.#addShareRecords(group.share?.records() ?? [])) return false
+    if (this.isFull || !this.addShareRecords(group.share?.records() ?? [])) return false
     for (const [topic, partitions] of group.offsets) {
       for (const partition of partitions.keys())
         if (!this.addOffset(group.groupId, topic, partition)) return false

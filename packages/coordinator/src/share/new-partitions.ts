@@ -2,7 +2,7 @@
  * Creates the state of the share-partitions that a group has subscribed to. A member gets a partition only once it has a state,
  * so no record that is produced after a member has seen its assignment is skipped.
  *
- * - A topic or partition that is created after the group subscribed starts at its beginning.
+ * - A topic or partition that is created after the group subscribed starts at its beginning. So does a recreated topic.
  * - A restored topic starts where the group was in the backup.
  * - Otherwise `latest` starts at the end offset, which the driver gets from the partition's leader.
  * - With the other values of `share.auto.offset.reset`, the leader chooses the start when it first loads the state.
@@ -20,6 +20,7 @@ import {
   type ShareGroupRecord,
   stateRecord,
   type StoredShareGroup,
+  topicRecord,
 } from './stored-share-group.ts'
 
 /** Limits the memory of the records in one write, so that the memory budget is exceeded only by this much. */
@@ -53,6 +54,7 @@ export function planNewPartitions(
   let room = Math.floor(WRITE_BYTES_MAX / (RECORD_BYTES + groupId.length))
   let isComplete = true
   let hasInitial = false
+  let readNames: ReadonlySet<string> | undefined
   for (const name of names) {
     const topic = topics.byName(name)
     if (topic === undefined) continue
@@ -60,10 +62,10 @@ export function planNewPartitions(
     const known = stored.topics.get(topicId)
     if (known?.states.size === partitions.length) continue
     const restored = restoredStartOffsets(live, groupId, topicId)
-    const isLater = earlierNames.has(name) || restored !== undefined
+    readNames ??= stored.topicNames()
+    const isLater = earlierNames.has(name) || readNames.has(name) || restored !== undefined
     const initialCount = known?.initialPartitionCount ?? (isLater ? 0 : partitions.length)
-    if (initialCount !== known?.initialPartitionCount)
-      records.push(topicRecord(groupId, topicId, initialCount))
+    if (initialCount !== known?.initialPartitionCount) records.push(topicRecord(groupId, topic, initialCount))
     for (let partition = 0; partition < partitions.length && room > 0; partition++) {
       if (known?.states.has(partition) === true) continue
       hasInitial ||= partition < initialCount
@@ -116,10 +118,6 @@ export function newStateRecord(
   })
 }
 
-export function topicRecord(groupId: string, topicId: Uuid, initialPartitionCount: number): ShareGroupRecord {
-  return coordinatorRecord('ShareGroupTopic', { groupId, topicId }, { initialPartitionCount })
-}
-
 /** The records that give a share group its start offsets in a restored topic. None if the id now has another type of group. */
 export function restoredShareRecords(
   live: LiveGroups,
@@ -135,7 +133,7 @@ export function restoredShareRecords(
       : [],
   )
   if (states.length === 0) return []
-  return [...(stored ? [] : [newGroupRecord(groupId)]), topicRecord(groupId, topic.id, 0), ...states]
+  return [...(stored ? [] : [newGroupRecord(groupId)]), topicRecord(groupId, topic, 0), ...states]
 }
 
 export function newGroupRecord(groupId: string): ShareGroupRecord {

@@ -1,19 +1,19 @@
 /** DescribeShareGroupOffsets v0–1, and AlterShareGroupOffsets and DeleteShareGroupOffsets v0, which need an empty group. */
-import { type LeaderEpoch, type Offset, ZERO_UUID } from '@millrace/base'
+import { getOrInsert, type LeaderEpoch, type Offset, type Uuid, ZERO_UUID } from '@millrace/base'
 import { type CoordinatorRecord, ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { selectInFlight } from '@millrace/protocol'
 import type { GroupContext } from '../consumer/group-change.ts'
 import type { Rejection } from '../consumer/validate-heartbeat.ts'
 import { NO_COMMIT_WAIT } from '../coordinator-step.ts'
 import type { LiveGroups } from '../live-groups.ts'
-import type { GroupResponse } from '../message.ts'
+import type { GroupResponse, TopicView } from '../message.ts'
 import { Tombstones } from '../offsets/tombstones.ts'
 import { groupBytes } from '../state-bytes.ts'
 import { planDropWarnings } from './dropped-dead-letters.ts'
-import { newGroupRecord, newStateRecord, topicRecord } from './new-partitions.ts'
+import { newGroupRecord, newStateRecord } from './new-partitions.ts'
 import { checkGroupId, checkWriteSize, NO_MEMORY, notShareGroup, writeRejection } from './share-rejections.ts'
 import { countRecords, listUnfinished, type PartitionState } from './state-batches.ts'
-import { addedBytes, type ShareGroupRecord } from './stored-share-group.ts'
+import { addedBytes, type ShareGroupRecord, topicRecord } from './stored-share-group.ts'
 
 type DescribedGroup = ResponseInputOf<'DescribeShareGroupOffsets'>['groups'][number]
 type ChangingApi = 'AlterShareGroupOffsets' | 'DeleteShareGroupOffsets'
@@ -26,10 +26,17 @@ const UNKNOWN_PARTITION: Rejection = {
   errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
   errorMessage: 'There is no such topic or partition.',
 }
+const AT_BEGINNING = {
+  startOffset: 0 as Offset,
+  isUnfetched: true,
+  deliveryCompleteCount: 0,
+  discardedCount: 0,
+}
 
 /**
- * A group or partition without state gets the start offset −1 and no error, as with OffsetFetch. If the request repeats a whole
- * group, or a partition that has state, the response has it only once. The lag and the locks are left to the caller.
+ * A group or partition without state gets the start offset −1 and no error, as with OffsetFetch, but a recreated topic gets 0.
+ * If the request repeats a whole group, or a partition that has state, the response has it only once.
+ * The lag and the locks are left to the caller.
  */
 export function handleDescribeShareGroupOffsets(
   context: GroupContext,
@@ -39,33 +46,46 @@ export function handleDescribeShareGroupOffsets(
   const { live, topics, turn } = context
   const describedStates = new Set<PartitionState>()
   const describedGroups = new Set<string>()
+  const recreatedByGroup = new Map<string, ReadonlyMap<Uuid, TopicView>>()
   let endOffset = 0
   const groups = request.groups.flatMap(({ groupId, topics: requested, ...query }): DescribedGroup[] => {
     if (requested === null && describedGroups.has(groupId)) return []
     if (requested === null) describedGroups.add(groupId)
     const group = live.store.get(groupId)
     if (group?.share) endOffset = Math.max(endOffset, group.endOffset)
-    const described = (requested ?? listTopics(context, groupId)).map(({ topicName, partitions }) => {
-      const topicId = topics.byName(topicName)?.id ?? ZERO_UUID
-      const results = partitions.flatMap((partitionIndex) => {
-        const state = group?.share?.state(topicId, partitionIndex)
-        const leaderEpoch = Math.max(0, state?.leaderEpoch ?? 0) as LeaderEpoch
-        if (state === undefined) return { partitionIndex, leaderEpoch, ...describeInFlight(state, query) }
-        if (describedStates.has(state)) return []
-        describedStates.add(state)
-        const { startOffset, discardedCount } = state
-        return {
-          partitionIndex,
-          startOffset,
-          leaderEpoch,
-          isUnfetched: state.leaderEpoch < 0,
-          ...countRecords(state),
-          discardedCount,
-          ...describeInFlight(state, query),
-        }
-      })
-      return { topicName, topicId, partitions: results }
-    })
+    const recreated = getOrInsert(recreatedByGroup, groupId, () => findRecreatedTopics(context, groupId))
+    const described = (requested ?? listTopics(context, groupId, recreated)).map(
+      ({ topicName, partitions }) => {
+        const topicId = topics.byName(topicName)?.id ?? ZERO_UUID
+        const results = partitions.flatMap((partitionIndex) => {
+          const state = group?.share?.state(topicId, partitionIndex)
+          const leaderEpoch = Math.max(0, state?.leaderEpoch ?? 0) as LeaderEpoch
+          if (state === undefined) {
+            const isRecreated =
+              partitionIndex >= 0 && partitionIndex < (recreated.get(topicId)?.partitions.length ?? 0)
+            return {
+              partitionIndex,
+              leaderEpoch,
+              ...(isRecreated && AT_BEGINNING),
+              ...describeInFlight(state, query),
+            }
+          }
+          if (describedStates.has(state)) return []
+          describedStates.add(state)
+          const { startOffset, discardedCount } = state
+          return {
+            partitionIndex,
+            startOffset,
+            leaderEpoch,
+            isUnfetched: state.leaderEpoch < 0,
+            ...countRecords(state),
+            discardedCount,
+            ...describeInFlight(state, query),
+          }
+        })
+        return { topicName, topicId, partitions: results }
+      },
+    )
     return [{ groupId, topics: described }]
   })
   turn.respond(requestId, { groups }, endOffset as Offset)
@@ -78,12 +98,28 @@ function describeInFlight(state: PartitionState | undefined, query: Parameters<t
   return { inFlightEndOffset: endOffset, ...selectInFlight(unfinished, query) }
 }
 
-function listTopics({ live, topics }: GroupContext, groupId: string) {
-  return [...(live.store.get(groupId)?.share?.topics ?? [])].flatMap(([topicId, { states }]) => {
+/** The topics that have the name of one that the group has read, and no record of their own yet. */
+function findRecreatedTopics({ live, topics }: GroupContext, groupId: string): Map<Uuid, TopicView> {
+  const stored = live.store.get(groupId)?.share
+  const named = [...(stored?.topicNames() ?? [])].flatMap((name) => topics.byName(name) ?? [])
+  return new Map(named.filter(({ id }) => !stored!.topics.has(id)).map((topic) => [topic.id, topic]))
+}
+
+function listTopics(
+  { live, topics }: GroupContext,
+  groupId: string,
+  recreated: ReadonlyMap<Uuid, TopicView>,
+) {
+  const unread = [...recreated.values()].map(({ name, partitions }) => ({
+    topicName: name,
+    partitions: Array.from({ length: partitions.length }, (_, partition) => partition),
+  }))
+  const read = [...(live.store.get(groupId)?.share?.topics ?? [])].flatMap(([topicId, { states }]) => {
     const topicName = topics.byId(topicId)?.name
     if (topicName === undefined || states.size === 0) return []
     return { topicName, partitions: [...states.keys()].sort((a, b) => a - b) }
   })
+  return [...read, ...unread]
 }
 
 /** Creates the group if it doesn't exist. The start offset −1 leaves the choice to `share.auto.offset.reset`. */
@@ -100,6 +136,7 @@ export function handleAlterShareGroupOffsets(
   if (rejection !== null) return turn.respond(requestId, rejection)
   const stored = live.store.get(groupId)?.share
   const records = new Map<string, ShareGroupRecord>()
+  const recreated = findRecreatedTopics(context, groupId)
   let grows = false
   const responses = request.topics.map(({ topicName, partitions }) => {
     const topic = topics.byName(topicName)
@@ -112,7 +149,10 @@ export function handleAlterShareGroupOffsets(
       }
       const { id: topicId } = topic
       if (stored?.topics.has(topicId) !== true)
-        records.set(topicId, topicRecord(groupId, topicId, topic.partitions.length))
+        records.set(
+          topicId,
+          topicRecord(groupId, topic, recreated.has(topicId) ? 0 : topic.partitions.length),
+        )
       grows ||= stored?.state(topicId, partition) === undefined
       const leaderEpoch = topic.partitions[partition]?.leaderEpoch
       const record = newStateRecord(live, { groupId, topicId, partition }, startOffset, leaderEpoch)
@@ -135,7 +175,10 @@ export function handleAlterShareGroupOffsets(
   write(context, requestId, 'AlterShareGroupOffsets', [...created, ...records.values()], { responses })
 }
 
-/** If the tombstones don't all fit into one write, the client gets a retriable error, and its retry deletes more. */
+/**
+ * Also forgets the deleted topics of these names. If the tombstones don't all fit into one write, the client gets a retriable error,
+ * and its retry deletes more.
+ */
 export function handleDeleteShareGroupOffsets(
   context: GroupContext,
   requestId: number,
@@ -146,9 +189,10 @@ export function handleDeleteShareGroupOffsets(
   const stored = live.store.get(groupId)?.share
   const rejection = checkEmptyShareGroup(live, groupId)
   if (rejection !== null || !stored) return turn.respond(requestId, rejection ?? notShareGroup(live, groupId))
-  const deleted = new Set<string>()
+  const readNames = stored.topicNames()
   const responses = request.topics.map(({ topicName }) => {
     const topicId = topics.byName(topicName)?.id
+    if (readNames.has(topicName)) return { topicName, topicId: topicId ?? ZERO_UUID }
     if (topicId === undefined) return { topicName, topicId: ZERO_UUID, ...UNKNOWN_PARTITION }
     if (!stored.topics.has(topicId))
       return {
@@ -157,11 +201,18 @@ export function handleDeleteShareGroupOffsets(
         ...UNKNOWN_PARTITION,
         errorMessage: 'The group has no offsets in this topic.',
       }
-    deleted.add(topicId)
     return { topicName, topicId }
   })
   const tombstones = new Tombstones()
-  const isFinished = tombstones.addShareTopics(stored, (topicId) => deleted.has(topicId))
+  const names = new Set(request.topics.map(({ topicName }) => topicName))
+  const isFinished = [...stored.topics].every(([topicId, { name }]) => {
+    const topicName = name || topics.byId(topicId)?.name
+    return (
+      topicName === undefined ||
+      !names.has(topicName) ||
+      tombstones.addShareRecords(stored.topicRecords(topicId))
+    )
+  })
   const response = isFinished ? { responses } : { errorCode: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS }
   write(context, requestId, 'DeleteShareGroupOffsets', tombstones.records, response)
 }

@@ -17,11 +17,14 @@ export type ShareAssignment = ValueOf<'ShareGroupCurrentMemberAssignment'>
 export interface ShareTopic {
   /** As in the topic's record; null if only its partitions have records. */
   readonly initialPartitionCount: number | null
+  /** As in the topic's record; empty if that is unknown. */
+  readonly name: string
   readonly states: ReadonlyMap<number, PartitionState>
 }
 
 interface MutableTopic extends ShareTopic {
   initialPartitionCount: number | null
+  name: string
   readonly states: Map<number, PartitionState>
 }
 
@@ -72,8 +75,16 @@ export class StoredShareGroup {
     return this.#members
   }
 
+  /** Includes deleted topics, which keep their names but no states. */
   get topics(): ReadonlyMap<Uuid, ShareTopic> {
     return this.#topics
+  }
+
+  /** The names of the topics that the group has read. It needs every record of a later topic that has one of them. */
+  topicNames(): Set<string> {
+    const names = new Set<string>()
+    for (const { name } of this.#topics.values()) if (name !== '') names.add(name)
+    return names
   }
 
   /** The group's estimated memory; 0 once all its records are deleted. */
@@ -107,6 +118,8 @@ export class StoredShareGroup {
       case 'ShareGroupTopic':
         return this.#changeTopic(key.topicId, (topic) => {
           topic.initialPartitionCount = value?.initialPartitionCount ?? null
+          this.#tableBytes += textBytes(value?.name ?? '') - textBytes(topic.name)
+          topic.name = value?.name ?? ''
         })
       case 'ShareGroupPartitionState':
         return this.#changeTopic(key.topicId, ({ states }) =>
@@ -119,6 +132,7 @@ export class StoredShareGroup {
     const countBefore = this.#topics.size
     const topic = getOrInsert(this.#topics, topicId, () => ({
       initialPartitionCount: null,
+      name: '',
       states: new Map(),
     }))
     change(topic)
@@ -153,11 +167,19 @@ export class StoredShareGroup {
 
   *topicRecords(topicId: Uuid): Generator<ShareGroupRecord> {
     const { groupId } = this
-    const { states, initialPartitionCount } = this.#topics.get(topicId)!
+    const { states, initialPartitionCount, name } = this.#topics.get(topicId)!
     for (const [partition, state] of states) yield stateRecord(groupId, topicId, partition, state)
     if (initialPartitionCount !== null)
-      yield coordinatorRecord('ShareGroupTopic', { groupId, topicId }, { initialPartitionCount })
+      yield topicRecord(groupId, { id: topicId, name }, initialPartitionCount)
   }
+}
+
+export function topicRecord(
+  groupId: string,
+  { id: topicId, name }: { readonly id: Uuid; readonly name: string },
+  initialPartitionCount: number,
+): ShareGroupRecord {
+  return coordinatorRecord('ShareGroupTopic', { groupId, topicId }, { initialPartitionCount, name })
 }
 
 export function stateRecord(

@@ -63,6 +63,14 @@ describe('an expired offset', () => {
     expect(starts(driver)).toEqual([0, 0, 0])
   })
 
+  it('is rewound to the end of a partition that a restored backup has in an earlier state', () => {
+    const driver = expired()
+    Object.assign(driver.topics.byName('t')!.partitions, [{ head: { staleEndOffset: 3 } }])
+    driver.isRestored = true
+    driver.failOver()
+    expect([committed(driver), starts(driver)]).toEqual([-1, [3, -1, 0]])
+  })
+
   it('makes room for those of later groups', () => {
     const driver = expired({ stateBytesMax: 160_000 })
     for (let group = 0; group < 50; group++) commit(driver, 1, { groupId: `throwaway-${group}` })

@@ -252,7 +252,7 @@ async function startAtEnd(setup: ShareGroupSetup, isNew: boolean): Promise<void>
     const ends = await admin.listOffsets(queries, { isolationLevel, signal })
     await setStartOffsets(setup, ends, topicIds)
     for (const { topic } of ends.filter(({ offset }) => !isNew && offset > 0)) {
-      const text = `group ${group} has no start offset in ${topic}, so from: 'latest' skips the jobs in it. If the topic was created or recreated while no worker ran, reset the group's offsets to handle them`
+      const text = `group ${group} has no start offset in ${topic}, so from: 'latest' skips the jobs in it. If the topic was created while no worker ran, reset the group's offsets to handle them`
       cluster.warnings.warn(`work:from:${group}:${topic}`, text)
     }
   } catch (error) {

@@ -53,7 +53,7 @@ describe('jobs that are deleted before they are handled', () => {
     }))
 })
 
-it("from: 'latest' warns if it skips the jobs of a topic that was recreated while no worker ran", () =>
+it("from: 'latest' warns if it skips the jobs of a topic that an existing group has never read", () =>
   inSimulation(async (rig) => {
     const startAndClose = async () => {
       await using run = rig.consumer().work(orders, () => undefined, { from: 'latest' })
@@ -62,8 +62,7 @@ it("from: 'latest' warns if it skips the jobs of a topic that was recreated whil
     await rig.send(2)
     await startAndClose()
     expect(rig.warnings).toEqual([])
-    await rig.admin.deleteTopics(['orders'])
-    await rig.sim.createTopic('orders')
+    await rig.admin.deleteGroupOffsets('billing', await rig.admin.listGroupOffsets('billing'))
     await rig.send(3)
     await startAndClose()
     expect(rig.warnings).toEqual([expect.stringContaining('has no start offset in orders')])

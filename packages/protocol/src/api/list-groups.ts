@@ -21,7 +21,7 @@ export const listGroups = defineApi({
       {
         /** The partitions of `__consumer_offsets` that must respond. The request fails unless this broker has loaded them all. */
         coordinators: array(int32()),
-        topics: array(struct({ topicId: uuid(), partitions: array(int32()) })),
+        topics: array(struct({ name: string(), topicId: uuid(), partitions: array(int32()) })),
       },
       { versions: '5+', tag: 10_000, nullable: '5+', default: null, ignorable: true },
     ),

@@ -66,6 +66,8 @@ const topic = defineRecord({
   fields: {
     /** How many partitions the topic had when the group subscribed to it. The group reads later ones from their beginning. */
     initialPartitionCount: int32(),
+    /** Empty if an earlier release wrote the record. A record with a name outlives its topic, and applies to the next one of that name. */
+    name: string({ tag: 10_000, default: '', ignorable: true }),
   },
 })
 

@@ -209,7 +209,7 @@ async function repairDirectory(
     ...replicas.filter((each) => !isOffsetsTopic(each) && dryRunBroker.isSelected(each)),
   ]) {
     const log = await dryRunBroker.openLog(replica)
-    if (isOffsetsTopic(replica)) readCommits(log, commits)
+    if (isOffsetsTopic(replica)) readCommits(log, inspection.image, commits)
     if (!dryRunBroker.isSelected(replica)) continue
     for (const { producerId } of log.producers) nextProducerId = Math.max(nextProducerId, producerId + 1)
     const found = dryRunBroker.findPartitionLoss(log, commits, isImageCurrent, hasAllLogs)

@@ -51,6 +51,33 @@ test('jobs outlive the default retention in every priority and new partition, an
     expect(await Promise.all(topics.map(count))).toEqual([0, 0, 0])
   }))
 
+test("a stopped queue keeps and runs the jobs of a recreated topic, also with from: 'latest'", () =>
+  withQueue({}, async ({ sim, admin, producer, consumer, skipDays, count }) => {
+    const topics = ['mails', 'dropped']
+    const done = []
+    const work = async (names) => {
+      await using worker = consumer.work(names, ({ value }) => void done.push(String(value)), {
+        from: 'latest',
+      })
+      await worker.ready
+      await sim.sleep(3000)
+    }
+    await admin.createTopics(topics.map((name) => ({ name, partitions: 1 })))
+    await work(topics)
+    await admin.deleteTopics(topics)
+    await sim.sleep(2000)
+    for (const topic of topics) await producer.send(topic, { value: 'job' })
+    await skipDays(8)
+    expect(await admin.listGroupOffsets('mailer')).toMatchObject(
+      topics.toSorted().map((topic) => ({ topic, offset: 0, share: { lag: 1 } })),
+    )
+    await admin.deleteGroupOffsets('mailer', [{ topic: 'dropped', partition: 0 }])
+    await sim.sleep(2 * CHECK_MS)
+    expect(await Promise.all(topics.map(count))).toEqual([1, 0])
+    await work(['mails'])
+    expect(done).toEqual(['job'])
+  }))
+
 volumeTest(
   'retries, scheduled jobs and a pause outlive workers that stop for longer than offsets are kept',
   () =>

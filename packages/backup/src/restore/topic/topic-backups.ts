@@ -1,12 +1,11 @@
 /** Finds a topic in the cluster's backups. All functions throw `BackupError` or `ObjectStoreError`. */
 import {
   asBuffer,
+  getOrInsert,
   mapConcurrent,
   ObjectStoreError,
   type Offset,
-  partitionName,
   type Uuid,
-  ZERO_UUID,
 } from '@millrace/base'
 import { GROUPS_TOPIC, type TopicImage } from '@millrace/metadata'
 import {
@@ -17,7 +16,8 @@ import {
 } from '@millrace/protocol'
 import type { Catalog, CheckpointName } from '@millrace/tiering'
 import { BackupError } from '../../core/backup-error.ts'
-import { type GroupOffsets, type GroupPosition, headOf } from '../../core/restore-rules.ts'
+import { type GroupOffsets, headOf } from '../../core/restore-rules.ts'
+import { positionIn, StoredPositions } from '../../core/stored-positions.ts'
 import type { BackupDependencies } from '../../store/backup-dependencies.ts'
 import { type Checkpoint, listCheckpoints, readCheckpoint } from '../../store/checkpoint.ts'
 import { recordsOf, remoteChunks } from './committed-records.ts'
@@ -100,18 +100,15 @@ export async function readGroupOffsets(
   { name, id }: { readonly name: string; readonly id: Uuid },
   since?: Checkpoint,
 ): Promise<GroupOffsets> {
-  const groups: GroupOffsets = new Map()
+  const positions = new StoredPositions()
   const parts = [Buffer.from(name), Buffer.from(id, 'base64url')]
   await scanGroupLogs(catalog, listGroupLogs(backup, since), parts, (record) => {
     const found = positionIn(record, name, id)
-    if (found === null) return
-    const { group, partition, position } = found
-    const offsets = groups.get(group) ?? new Map()
-    if (position !== null) offsets.set(partition, position)
-    else if (since === undefined) offsets.delete(partition)
-    if (offsets.size === 0) groups.delete(group)
-    else groups.set(group, offsets)
+    if (found !== null && (found.position !== null || since === undefined)) positions.replay(found)
   })
+  const groups: GroupOffsets = new Map()
+  for (const { group, partition, position } of positions.list())
+    getOrInsert(groups, group, () => new Map()).set(partition, position)
   return groups
 }
 
@@ -125,19 +122,18 @@ export async function readGroupCommits(
   onlyGroup: string | null,
   throwIfCancelled?: () => void,
 ): Promise<(GroupCommit & { readonly group: string })[]> {
-  const commits = new Map<string, GroupCommit & { readonly group: string }>()
+  const positions = new StoredPositions()
   const onRecord = (record: CoordinatorRecord): void => {
-    if (record.type !== 'OffsetCommit' || (onlyGroup !== null && record.key.group !== onlyGroup)) return
+    if (record.type !== 'OffsetCommit' && record.type !== 'FormerOffset') return
+    if (onlyGroup !== null && record.key.group !== onlyGroup) return
     const topic = backup.image.topics.byName(record.key.topic)
-    const position = topic && positionIn(record, topic.name, topic.id)?.position
-    const place = { group: record.key.group, topic: record.key.topic, partition: record.key.partition }
-    const key = `${partitionName(place)} ${place.group}`
-    if (position) commits.set(key, { ...place, ...position })
-    else commits.delete(key)
+    if (topic !== undefined) positions.replay(positionIn(record, topic.name, topic.id)!)
   }
   const logs = listGroupLogs(backup, undefined)
   await scanGroupLogs(catalog, logs, [Buffer.from(onlyGroup ?? '')], onRecord, throwIfCancelled)
-  return [...commits.values()]
+  return positions
+    .list()
+    .map(({ group, topic, partition, position }) => ({ group, topic, partition, ...position }))
     .filter(({ offset }) => offset >= 0)
     .sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1))
 }
@@ -172,23 +168,6 @@ async function scanGroupLogs(
       }
     }
   })
-}
-
-/** @returns null if the record is not about the topic. The position is null if the record deletes it. */
-function positionIn(
-  { type, key, value }: CoordinatorRecord,
-  name: string,
-  id: Uuid,
-): { group: string; partition: number; position: GroupPosition | null } | null {
-  if (type === 'ShareGroupPartitionState' && key.topicId === id) {
-    // A share group that has not chosen its start yet has received no record.
-    const position = value && { offset: Math.max(0, value.startOffset), metadata: '', isShare: true as const }
-    return { group: key.groupId, partition: key.partition, position }
-  }
-  if (type !== 'OffsetCommit' || key.topic !== name) return null
-  const isOwn = value !== null && [id, ZERO_UUID].includes(value.topicId)
-  const position = isOwn ? { offset: value.offset, metadata: value.metadata } : null
-  return { group: key.group, partition: key.partition, position }
 }
 
 /** @returns the logs of the groups' commits, from where they end in `since` */
