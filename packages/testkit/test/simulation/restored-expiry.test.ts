@@ -2,8 +2,9 @@ import { silentLog } from '@millrace/base/node'
 import { Admin, Cluster, json } from '@millrace/client'
 import { Consumer, store } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { BackupAction, RestoreTopicStep } from '@millrace/protocol'
+import { GroupCoordinator } from '../../../coordinator/src/index.ts'
 import { simulate } from '../../src/index.ts'
 
 const config = {
@@ -11,7 +12,15 @@ const config = {
   'offsets.topic.num.partitions': 1,
   'transaction.state.log.num.partitions': 1,
   'offsets.retention.check.interval.ms': 1000,
-  'clock.jump.delay.ms': 1000,
+}
+
+/** A jump of the machine's clock would expire offsets only after an hour of virtual time, which takes many seconds. */
+function advanceCoordinatorClock(ms: number): void {
+  const step = Object.getOwnPropertyDescriptor(GroupCoordinator.prototype, 'step')!.value
+  const spy = vi.spyOn(GroupCoordinator.prototype, 'step').mockImplementation(function (now, event) {
+    return step.call(this, { ...now, wallMs: now.wallMs + ms, settledMs: now.wallMs + ms }, event)
+  })
+  onTestFinished(() => spy.mockRestore())
 }
 
 it('a stateful group whose offsets have expired counts each record of a restored topic once', () =>
@@ -42,9 +51,8 @@ it('a stateful group whose offsets have expired counts each record of a restored
       await sim.sleep(2000)
       return seen
     }
-    await sim.createTopic('orders', { configs: { 'retention.ms': '-1' } })
     expect(await count('a', 'b', 'c')).toEqual(['a1', 'b2', 'c3'])
-    await sim.fastForward(31 * 86_400_000)
+    advanceCoordinatorClock(31 * 86_400_000)
     await sim.waitFor(async () => (await admin.listGroups()).length === 0)
 
     const { backupId } = await request('Backup', { action: BackupAction.create, timeoutMs: 20_000 })
