@@ -6,7 +6,7 @@
  * Invariant: a committed offset of the same partition takes precedence, so a commit need not delete a former offset.
  */
 import { getOrInsert } from '@millrace/base'
-import { coordinatorRecord, type CoordinatorRecordOf } from '@millrace/protocol'
+import { coordinatorRecord, type CoordinatorRecord } from '@millrace/protocol'
 import { groupBytes, offsetBytes, topicBytes } from '../state-bytes.ts'
 import type { FormerOffset, OffsetKey, StoredGroup } from '../stored-group.ts'
 
@@ -61,7 +61,7 @@ export class FormerOffsets {
     }
   }
 
-  *records(): Generator<CoordinatorRecordOf<'FormerOffset'>> {
+  *records(): Generator<Extract<CoordinatorRecord, { readonly type: 'FormerOffset' }>> {
     for (const [group, topics] of this.#groups)
       for (const [topic, partitions] of topics)
         for (const [partition, value] of partitions)
