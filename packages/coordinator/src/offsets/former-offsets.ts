@@ -61,7 +61,7 @@ export class FormerOffsets {
     }
   }
 
-  *records(): Generator<CoordinatorRecord> {
+  *records(): Generator<Extract<CoordinatorRecord, { readonly type: 'FormerOffset' }>> {
     for (const [group, topics] of this.#groups)
       for (const [topic, partitions] of topics)
         for (const [partition, value] of partitions)
