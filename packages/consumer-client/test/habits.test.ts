@@ -152,7 +152,7 @@ describe('a second handler for a topic', () => {
     inSimulation(async ({ send, consumer }) => {
       await send(1)
       const client = consumer()
-      for await (const _ of client.subscribe(orders)) break
+      for await (const { offset } of client.subscribe(orders)) if (offset === 0) break
       await expect(Promise.all([starts.run(client, bill), starts.run(client, bill)])).resolves.toHaveLength(2)
     }))
 

@@ -91,7 +91,7 @@ describe('C1: nothing is skipped in silence', () => {
 
     it('by default', async () => {
       const { cluster, reader, next } = await leave(undefined)
-      for (const _ of [1, 2])
+      for (let call = 0; call < 2; call++)
         await expect(next()).rejects.toThrow(/offset 3 of flights-0.*unfinished: 'again'/)
       if (way !== 'subscribe')
         for (const get of [() => reader.positions, () => reader.position(0)]) expect(get).toThrow('offset 3')

@@ -68,10 +68,9 @@ await vi.waitFor(async () => {
 }, WAIT_MS)
 cluster.close()
 await admin.setScramUsers([{ name: user, password: 'secret-enough' }])
-await admin.alterClientQuotas(
-  [{ entity: { user, clientId: hostile('client') }, quotas: { producer_byte_rate: 1e6 } }],
-  { allowUnmatchable: true },
-)
+await admin.alterClientQuotas([
+  { entity: { user, clientId: hostile('client') }, quotas: { producer_byte_rate: 1e6 } },
+])
 await admin.createAcls(
   [{ principal: `User:${user}`, operation: 'read', resourceType: 'group', resourceName: group }],
   { allowUnmatchable: true },

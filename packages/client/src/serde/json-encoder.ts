@@ -185,7 +185,7 @@ export function hiddenStateOf(value: object): string | null {
       Object.entries(Object.getOwnPropertyDescriptors(prototype)).find(
         ([name, each]) => 'get' in each && name !== '__proto__',
       ) ?? []
-    const type = prototype.constructor as { name: string } | undefined
+    const type = prototype.constructor as (() => unknown) | undefined
     if (getter !== undefined) hidden = `the getter ${getter} of this ${type?.name ?? 'object'}`
     else if (PRIVATE_FIELD.test(String(type))) hidden = `the private fields of this ${type!.name}`
     else hidden = hiddenStateOf(prototype)
