@@ -93,7 +93,7 @@ export function handleRequest(
     case 'OffsetDelete':
       return handleOffsetDelete(live, topics, turn, requestId, body)
     case 'ListGroups':
-      return turn.respond(requestId, handleListGroups(live, body), live.store.endOffset)
+      return turn.respond(requestId, handleListGroups(live, topics, body), live.store.endOffset)
     case 'DescribeGroups':
       return handleDescribeGroups(live, turn, requestId, version, body)
     case 'DeleteGroups':

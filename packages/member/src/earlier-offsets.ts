@@ -8,6 +8,7 @@
  */
 import { ErrorCode, parseCommitMetadata } from '@millrace/protocol'
 import type { ResponseOf } from '@millrace/protocol'
+import type { MemberConfig } from './config.ts'
 import type { MemberFailure } from './effect.ts'
 import { GroupTopicSummaries } from './known-topics.ts'
 import { isRetriableCode, RetryBackoff } from './outbox.ts'
@@ -21,6 +22,12 @@ const OPERATION = 'list the offsets'
  * member to get a new partition, even if it is first assigned to a dead member whose session (45 s by default) must expire.
  */
 const LOOK_BACK_MS = 60_000
+
+/** Every member continues at an expired offset. kafkajs has its own rules for an added partition and a recreated topic. */
+export function offsetFetchOf<Topics>({ group: groupId, warnsOfSkipIn }: MemberConfig, topics: Topics) {
+  const includeUncommitted = warnsOfSkipIn === undefined
+  return { groupId, topics, groups: [{ groupId, topics }], includeExpired: true, includeUncommitted }
+}
 
 export class EarlierOffsets {
   /** Whether partitions must wait for the responses before they start. */
@@ -110,10 +117,7 @@ export class EarlierOffsets {
   }
 
   #fetchOffsets(): void {
-    const { group: groupId, warnsOfSkipIn } = this.#outbox.config
-    const includeUncommitted = warnsOfSkipIn === undefined
-    const body = { groupId, topics: null, groups: [{ groupId, topics: null }], includeUncommitted }
-    this.#outbox.send('OffsetFetch', body, {
+    this.#outbox.send('OffsetFetch', offsetFetchOf(this.#outbox.config, null), {
       onResponse: (response) => this.#onOffsets(response),
       onFailure: (problem, isRetriable) => this.#onFailure(problem, isRetriable),
     })

@@ -3,7 +3,7 @@ import { partitionName } from '@millrace/base'
 import type { Uuid } from '@millrace/base'
 import { ErrorCode, isForOtherTopic, parseCommitMetadata } from '@millrace/protocol'
 import type { ResponseOf } from '@millrace/protocol'
-import { EarlierOffsets } from './earlier-offsets.ts'
+import { EarlierOffsets, offsetFetchOf } from './earlier-offsets.ts'
 import type { MemberEffect, MemberFailure } from './effect.ts'
 import { isRetriableCode, RetryBackoff } from './outbox.ts'
 import type { Outbox } from './outbox.ts'
@@ -52,10 +52,9 @@ export class StartOffsets {
       topicId: watch.topicId(topic),
       partitionIndexes: partitions,
     }))
-    const { group: groupId, warnsOfSkipIn } = this.#outbox.config
-    const includeUncommitted = warnsOfSkipIn === undefined
+    const { config } = this.#outbox
     // Require stable offsets, because an open transaction may be about to commit offsets of this group.
-    const body = { groupId, topics, groups: [{ groupId, topics }], requireStable: true, includeUncommitted }
+    const body = { ...offsetFetchOf(config, topics), requireStable: true }
     this.#isFetching = true
     this.#outbox.send('OffsetFetch', body, {
       onResponse: (response) => {

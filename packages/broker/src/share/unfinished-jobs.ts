@@ -130,7 +130,7 @@ export class UnfinishedJobs {
     coordinators: number[],
     topics: QueriedTopics,
   ): Promise<ShareGroups | null> {
-    const request = { statesFilter: [], typesFilter: ['share'], shareQuery: { coordinators, topics } }
+    const request = { statesFilter: [], typesFilter: ['share'], includeExpired: false, shareQuery: { coordinators, topics } }
     const response = await this.#send(broker, 'ListGroups', request)
     if (response?.errorCode !== ErrorCode.NONE) return null
     const groupIds = response.groups.map(({ groupId }) => groupId)
@@ -169,7 +169,11 @@ export class UnfinishedJobs {
     const reader = retryGroup(groupId)
     const groups = [{ groupId: reader, topics: [{ name: topic, topicId, partitionIndexes: [index] }] }]
     const broker = coordinatorOf(this.#options.image(), reader)
-    const response = await this.#send(broker, 'OffsetFetch', withDefaults('OffsetFetch', { groups }))
+    const response = await this.#send(
+      broker,
+      'OffsetFetch',
+      withDefaults('OffsetFetch', { groups, includeExpired: true }),
+    )
     const [group] = response?.groups ?? []
     const commit = group?.topics?.[0]?.partitions[0]
     if (group?.errorCode || commit?.errorCode !== ErrorCode.NONE) return null

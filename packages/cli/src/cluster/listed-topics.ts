@@ -37,7 +37,9 @@ export function fetchListedTopics(
     const mayHaveOwners = names.some((name) => claimsOf(name).length > 0)
     const [described, groups] = await Promise.all([
       optional('the sizes', admin.describeReplicas(null, call)),
-      mayHaveOwners ? optional('the applications', admin.listGroups(call)) : null,
+      mayHaveOwners
+        ? optional('the applications', admin.listGroups({ ...call, includeExpired: true }))
+        : null,
       optional(
         'the replication factors',
         cluster.retrying('fetch metadata', cluster.scope(call), () => cluster.refresh(names)),

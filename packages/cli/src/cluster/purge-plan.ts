@@ -109,7 +109,7 @@ async function findLaggingGroups(
       onUnchecked(`can't tell if ${who} read the records: ${error.message}`)
       return []
     })
-  const groups = await attempt('all groups have', admin.listGroups())
+  const groups = await attempt('all groups have', admin.listGroups({ includeExpired: true }))
   const found = await mapConcurrent(groups, LOOKUPS_AT_ONCE, ({ group }) =>
     attempt(`group ${group} has`, measureGroup(admin, group, plan)),
   )

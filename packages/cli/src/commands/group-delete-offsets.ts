@@ -33,7 +33,7 @@ export default defineCommand<Options>({
       import('../groups/application-guard.ts'),
     ])
     await withAdmin(options, async (admin) => {
-      const deleted = (await admin.listGroupOffsets(group))
+      const deleted = (await admin.listGroupOffsets(group, { includeExpired: true }))
         .filter(({ topic }) => topics.includes(topic))
         .map(({ topic, partition, offset }) => ({ topic, partition, offset }))
       const unknown = topics.find((name) => !deleted.some(({ topic }) => topic === name))

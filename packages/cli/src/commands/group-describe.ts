@@ -187,6 +187,13 @@ function formatPastEndWarning(progress: GroupProgress): string {
   return `\nits offset is past the end in ${plural(count, 'partition')}, as after a loss of records: move it back with \`millrace group reset-offsets\`, or it may skip new ones`
 }
 
+function formatExpiredOffsets({ partitions }: GroupProgress): string {
+  const expired = partitions.filter(({ isExpired }) => isExpired)
+  if (expired.length === 0) return ''
+  const topics = [...new Set(expired.map(({ topic }) => topic))].join(', ')
+  return `\nits offset has expired in ${plural(expired.length, 'partition')} of ${topics}: Millrace's consumers continue there, and other clients start afresh`
+}
+
 function formatGroupSummary(progress: GroupProgress, before: GroupProgress | null): string {
   const { group, state, members, assignor, waitingFor } = progress
   const assignedBy =
@@ -194,7 +201,7 @@ function formatGroupSummary(progress: GroupProgress, before: GroupProgress | nul
   const waits = waitingFor === null ? '' : `\n${escapeControls(waitingFor)}`
   const throttles = progress.brakes.map((reason) => `\n${THROTTLE_TEXTS[reason]}`).join('')
   const stored = progress.keyedState === null ? '' : formatStateSummary(progress.keyedState)
-  return `${group} is ${formatGroupState(state)}, with ${plural(members, 'member')}${assignedBy}; ${formatLag(progress, before)}${formatProtocol(progress)}${waits}${throttles}${stored}${formatWatermarkSummary(progress)}${formatOpenTransactions(progress)}${formatDelayedRetries(progress)}${formatUnassignedRetries(progress)}${formatPastEndWarning(progress)}`
+  return `${group} is ${formatGroupState(state)}, with ${plural(members, 'member')}${assignedBy}; ${formatLag(progress, before)}${formatProtocol(progress)}${waits}${throttles}${stored}${formatWatermarkSummary(progress)}${formatOpenTransactions(progress)}${formatDelayedRetries(progress)}${formatUnassignedRetries(progress)}${formatPastEndWarning(progress)}${formatExpiredOffsets(progress)}`
 }
 
 function formatProtocol({ type, groupEpoch, assignmentEpoch, memberList }: GroupProgress): string {

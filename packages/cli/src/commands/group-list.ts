@@ -30,7 +30,7 @@ export default defineCommand<Options>({
       import('../connection/client-session.ts'),
       import('@millrace/operations/applications'),
     ])
-    const listed = await withAdmin(options, (admin) => admin.listGroups())
+    const listed = await withAdmin(options, (admin) => admin.listGroups({ includeExpired: true }))
     if (listed.length === 0) output.info('no groups yet; `millrace consume TOPIC --group NAME` makes one')
     if (listed.length === 0 && output.format === 'text') return
     const owners = findGroupOwners(listed)

@@ -50,6 +50,8 @@ export default defineCommand<Options>({
     ])
     const changes = await withAdmin(options, async (admin) => {
       const { changes: plan, offsets } = await planReset(admin, group, { topics, to, shiftBy, type })
+      if (plan.length === 0)
+        throw usageError(`group ${group} has no offsets to shift in these partitions`, 'Set them with --to.')
       await maybeWarnOfRedelivery(admin, group, plan, output)
       const move = { action: 'move-offsets', group, moves: plan } as const
       await guardApplications(admin, [move], { ...options, dryRun: execute !== true }, output)

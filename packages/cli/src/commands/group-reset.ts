@@ -91,7 +91,7 @@ function formatResetPlan({ transactions, topics, keptTopics, offsets }: ResetPla
     offsets.length === 0 ? 'The group has no offsets.' : `The reset removes these offsets:\n${commits}`,
     ...keptTopics.map(
       (topic) =>
-        `The late records in ${topic} stay, and the replay may count or report them again.\nTo delete them: millrace topic delete ${topic}`,
+        `The late records in ${topic} stay, and the replay may count or report them again.\nTo delete them: millrace topic delete ${topic} --force`,
     ),
     RESET_EFFECT_LINES.join('\n'),
   ].join('\n\n')

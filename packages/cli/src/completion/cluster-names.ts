@@ -25,7 +25,7 @@ export async function fetchClusterNames(
       ...clientOptions({ ...options, timeout: TIMEOUT_MS }),
       noBrokerTimeoutMs: NO_BROKER_TIMEOUT_MS,
     })
-    if (kind === 'group') return (await admin.listGroups()).map(({ group }) => group)
+    if (kind === 'group') return (await admin.listGroups({ includeExpired: true })).map(({ group }) => group)
     return (await admin.listTopics()).flatMap(({ name, isInternal }) => (isInternal ? [] : name))
   } catch (error) {
     // A message would garble the line that is being edited. The command itself reports the problem when it runs.

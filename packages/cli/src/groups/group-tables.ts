@@ -15,13 +15,13 @@ export function formatPartitionTable({ partitions, memberList }: GroupProgress):
   const moves = partitions.map(({ member, target = null }) =>
     target === null || target.memberId === member?.memberId ? [] : [nameOf(target)],
   )
-  const rows = partitions.map(({ topic, partition, offset, endOffset, lag, member }, at) => [
+  const rows = partitions.map(({ topic, partition, offset, endOffset, lag, member, isExpired }, at) => [
     topic,
     partition,
     offset ?? '-',
     endOffset ?? '-',
     lag ?? '-',
-    member === null ? 'nobody' : nameOf(member),
+    (member === null ? 'nobody' : nameOf(member)) + (isExpired ? ' (offset expired)' : ''),
     member?.host ?? '',
     ...moves[at]!,
   ])

@@ -31,7 +31,7 @@ export async function planReset(
   group: string,
   { topics, to, shiftBy, type }: ResetPlanOptions,
 ): Promise<ResetPlan> {
-  const committed = await admin.listGroupOffsets(group, { type })
+  const committed = await admin.listGroupOffsets(group, { type, includeExpired: true })
   // Rewinding a job retry topic would run a job once more for each retry that it has had.
   const all = [...new Set(committed.map(({ topic }) => topic))]
     .filter((topic) => retriedTopicOf(group, topic) === null)
@@ -52,7 +52,8 @@ export async function planReset(
       "To pass only a failing record, set the pipeline's onFailure. To pass all records before an offset, use --to.",
     )
   // A shift starts from the committed offsets. List them again, so that they are not older than the topics' ids.
-  const current = shiftBy === undefined ? committed : await admin.listGroupOffsets(group, { type })
+  const current =
+    shiftBy === undefined ? committed : await admin.listGroupOffsets(group, { type, includeExpired: true })
   const positions = await groupPositions(admin, partitions, current)
   const changes = await planOffsetChanges(
     admin,

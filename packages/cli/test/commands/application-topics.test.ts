@@ -71,8 +71,9 @@ const VERDICTS: Record<string, string> = {
   'store.bank.notes': '...RRR...',
   'store.billing.stock': '...RRR...',
   'retry.billing.control': '...RRR...',
-  'retry.policy.5000': '...RRR...',
-  'dlq.archive': '...RRR...',
+  // Their groups don't exist, and may be gone.
+  'retry.policy.5000': 'R..RRR...',
+  'dlq.archive': 'R..RRR...',
 }
 
 beforeAll(async () => {
@@ -129,7 +130,7 @@ describe.each([...OWN, ...ORDINARY].map((topic) => [topic, VERDICTS[topic]!]))('
     const commands = [
       ...(rejected.includes('delete')
         ? [
-            () => rig.cli(`topic delete dlq.archive ${topic} --yes`),
+            () => rig.cli(`topic delete store.bank.notes ${topic} --yes`),
             () => rig.cli(`kafka-tool kafka-topics --delete --topic ${topic}`),
           ]
         : []),
@@ -262,6 +263,7 @@ test('state needs --force while its application runs, as a whole, and after its 
   }
   expect(await rig.cli('kafka-tool kafka-topics --delete --topic .*shop.*')).toMatchObject(rejection)
   await rig.succeeds('group delete shop')
+  expect(await rig.cli('topic alter shop-in --partitions 4')).toMatchObject(rejection)
   await rig.follow((await rig.cli('topic delete store.shop.counts')).stderr, 'group reset')
   expect(await rig.topics('store.shop.')).toEqual([])
 })

@@ -43,9 +43,9 @@ export const ADMIN_OPTIONS = {
   alterConfigs: VALIDATE_OPTIONS,
   replaceConfigs: VALIDATE_OPTIONS,
   listOffsets: { isolationLevel: oneOf(['read_committed', 'read_uncommitted']) },
-  listGroups: { broker: NODE_ID },
+  listGroups: { broker: NODE_ID, includeExpired: flag() },
   describeGroups: { includeRaw: flag() },
-  listGroupOffsets: { type: text(), includeNegative: flag() },
+  listGroupOffsets: { type: text(), includeNegative: flag(), includeExpired: flag() },
   alterGroupOffsets: { type: text(), allowNegative: flag(), metadata: text() },
   deleteGroupOffsets: { type: text() },
   listTransactions: {

@@ -249,11 +249,14 @@ export class Admin {
     return await listOffsets(this.#cluster, withTopicNames(queries), scope, options.isolationLevel)
   }
 
-  /** All groups, sorted by name. With `broker`, only the groups that the broker with this id coordinates. */
+  /** All groups, sorted by name, or only those that `broker` coordinates. `includeExpired` adds those with only expired offsets. */
   async listGroups(
-    options: CallOptions & { readonly broker?: number | undefined } = {},
+    options: CallOptions & {
+      readonly broker?: number | undefined
+      readonly includeExpired?: boolean | undefined
+    } = {},
   ): Promise<GroupListing[]> {
-    return await listGroups(this.#cluster, this.#scope('listGroups', options), options.broker)
+    return await listGroups(this.#cluster, this.#scope('listGroups', options), options)
   }
 
   /**
@@ -270,7 +273,7 @@ export class Admin {
   }
 
   /**
-   * A group's committed offsets, sorted by topic and partition. Subtract them from the end offsets to get its lag.
+   * A group's committed offsets, sorted by topic and partition. `includeExpired` adds the expired ones, where Millrace's consumers continue.
    * `includeNegative` adds the −1 and −2 that kafkajs commits to reset a group. Consumers treat those as no offset.
    *
    * For a share group, these are the start offsets, and `share` has the lag. `includeNegative` adds −1 for partitions that
@@ -278,7 +281,10 @@ export class Admin {
    */
   async listGroupOffsets(
     group: string,
-    options: GroupOffsetOptions & { readonly includeNegative?: boolean | undefined } = {},
+    options: GroupOffsetOptions & {
+      readonly includeNegative?: boolean | undefined
+      readonly includeExpired?: boolean | undefined
+    } = {},
   ): Promise<CommittedOffset[]> {
     return await listOffsetsOfGroup(this.#cluster, group, options, this.#scope('listGroupOffsets', options))
   }

@@ -25,14 +25,15 @@ export interface GroupOffsetOptions extends CallOptions {
 export async function listOffsetsOfGroup(
   cluster: Cluster,
   group: string,
-  options: GroupOffsetOptions & ShareOffsetFilter,
+  options: GroupOffsetOptions & ShareOffsetFilter & { readonly includeExpired?: boolean | undefined },
   scope = cluster.scope(options),
 ): Promise<CommittedOffset[]> {
   if (typeof group !== 'string')
     throw new ConfigError("listGroupOffsets takes a group's name, such as 'billing'")
-  const { type, includeNegative = false } = options
+  const { type, includeNegative = false, includeExpired = false } = options
   // OffsetFetch reports no error for a share group, only no offsets.
-  const committed = type === 'share' ? [] : await listGroupOffsets(cluster, group, includeNegative, scope)
+  const listed = type === 'share' ? [] : await listGroupOffsets(cluster, group, includeNegative, scope)
+  const committed = listed.filter(({ isExpired }) => includeExpired || isExpired !== true)
   if (committed.length > 0 || (type !== undefined && type !== 'share')) return committed
   return await listShareOffsets(cluster, group, options, scope)
 }

@@ -27,7 +27,8 @@ export interface GroupListing {
   readonly type: string
   /**
    * Kafka's name, such as `Stable` or `Empty`; empty on brokers before 2.6. A rebalance is `PreparingRebalance` and
-   * `CompletingRebalance` in a classic group, and `Assigning` and `Reconciling` in one of type `consumer`.
+   * `CompletingRebalance` in a classic group, and `Assigning` and `Reconciling` in one of type `consumer`. With
+   * `includeExpired`, a group that has only expired offsets is `Expired`.
    */
   readonly state: string
   /** `consumer` for consumer groups, and `share` for share groups. */
@@ -38,6 +39,8 @@ export interface CommittedOffset extends TopicPartition {
   /** Offset of the next message that the group will read. In a share group, the start offset: all earlier records are finished. */
   readonly offset: number
   readonly metadata: string
+  /** Only with `includeExpired`: the offset has expired. Millrace's consumers continue there, but other clients don't. */
+  readonly isExpired?: true
   /** Only in a share group. A count is null if the broker does not report it. */
   readonly share?: {
     /** The records from the start offset on that are not finished. Apache Kafka reports this from 4.2 on. */
@@ -51,10 +54,15 @@ export interface CommittedOffset extends TopicPartition {
   }
 }
 
+interface ListGroupsOptions {
+  readonly broker?: number | undefined
+  readonly includeExpired?: boolean | undefined
+}
+
 export async function listGroups(
   cluster: Cluster,
   scope: CallScope,
-  brokerId?: number,
+  { broker: brokerId, includeExpired = false }: ListGroupsOptions,
 ): Promise<GroupListing[]> {
   return await cluster.retrying('list groups', scope, async (signal) => {
     await cluster.refresh()
@@ -64,7 +72,7 @@ export async function listGroups(
     if (asked.length === 0 && brokerId !== undefined)
       throw new BrokerError(ErrorCode.COORDINATOR_NOT_AVAILABLE, `list groups of broker ${brokerId}`)
     const responses = await Promise.all(
-      asked.map((broker) => cluster.request(broker, 'ListGroups', {}, { signal })),
+      asked.map((broker) => cluster.request(broker, 'ListGroups', { includeExpired }, { signal })),
     )
     const found = new Map<string, GroupListing>()
     for (const { errorCode, groups } of responses) {
@@ -76,7 +84,7 @@ export async function listGroups(
   })
 }
 
-/** The group's committed offsets, sorted by topic and partition; empty if the group doesn't exist. */
+/** The group's committed and expired offsets, sorted by topic and partition; empty if the group doesn't exist. */
 export async function listGroupOffsets(
   cluster: Cluster,
   group: string,
@@ -85,17 +93,31 @@ export async function listGroupOffsets(
 ): Promise<CommittedOffset[]> {
   const what = `list the offsets of group ${group}`
   return await cluster.retrying(what, scope, async (signal) => {
-    const request = { groupId: group, topics: null, groups: [{ groupId: group, topics: null }] }
+    const request = {
+      groupId: group,
+      topics: null,
+      groups: [{ groupId: group, topics: null }],
+      includeExpired: true,
+    }
     const response = await sendToCoordinator(cluster, group, 'OffsetFetch', request, signal)
     // From version 8 on, the response is a list of groups.
     const groupResponse = response.groups[0] ?? response
     requireNoError(groupResponse.errorCode, what, cluster.needs('describe', { group }))
     const names = await createTopicNameResolver(cluster, groupResponse.topics, signal)
     const found = groupResponse.topics.flatMap(({ partitions, ...topic }) =>
-      partitions.map(({ partitionIndex: partition, committedOffset: offset, metadata, errorCode }) => {
-        requireNoError(errorCode, what)
-        return { topic: names(topic), partition, offset, metadata: metadata ?? '' }
-      }),
+      partitions.map(
+        ({ partitionIndex: partition, committedOffset: offset, metadata, errorCode, ...rest }) => {
+          requireNoError(errorCode, what)
+          const isExpired = 'isUncommitted' in rest && rest.isUncommitted === true
+          return {
+            topic: names(topic),
+            partition,
+            offset,
+            metadata: metadata ?? '',
+            ...(isExpired && { isExpired }),
+          }
+        },
+      ),
     )
     return found.filter(({ offset }) => includeNegative || offset >= 0).sort(compareTopicPartitions)
   })

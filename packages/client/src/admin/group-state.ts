@@ -114,7 +114,7 @@ export async function resetGroupOffsets(
   offsets: readonly OffsetTarget[],
   type?: string,
 ): Promise<void> {
-  const listed = await admin.listGroupOffsets(group, { type })
+  const listed = await admin.listGroupOffsets(group, { type, includeExpired: true })
   const commits = new Map(listed.map((each) => [partitionName(each), each]))
   const byMetadata = Map.groupBy(offsets, (target) => {
     const commit = commits.get(partitionName(target))

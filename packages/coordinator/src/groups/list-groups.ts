@@ -2,6 +2,7 @@
 import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { CONSUMER_PROTOCOL_TYPE, type Group } from '../group.ts'
 import type { LiveGroups } from '../live-groups.ts'
+import type { TopicsView } from '../message.ts'
 import { SHARE_PROTOCOL_TYPE } from '../share/share-group.ts'
 import { findShareStarts } from '../share/share-starts.ts'
 import type { StoredGroup } from '../stored-group.ts'
@@ -38,11 +39,14 @@ export function normalizeListFilters(request: RequestOf<'ListGroups'>): RequestO
 
 export function handleListGroups(
   live: LiveGroups,
-  { statesFilter, typesFilter, shareQuery }: RequestOf<'ListGroups'>,
+  topics: TopicsView,
+  { statesFilter, typesFilter, shareQuery, includeExpired }: RequestOf<'ListGroups'>,
 ): ResponseInputOf<'ListGroups'> {
   const matchesFilter = (filter: readonly string[], value: string) =>
     filter.length === 0 || filter.some((wanted) => wanted.toLowerCase() === value.toLowerCase())
-  const groups = [...listAllGroups(live)].filter(({ groupType }) => matchesFilter(typesFilter, groupType))
+  const groups = [...listAllGroups(live), ...(includeExpired ? listExpiredGroups(live, topics) : [])].filter(
+    ({ groupType }) => matchesFilter(typesFilter, groupType),
+  )
   return {
     errorCode: ErrorCode.NONE,
     groups: groups.filter(({ groupState }) => matchesFilter(statesFilter, groupState)),
@@ -58,6 +62,13 @@ function* listAllGroups(live: LiveGroups) {
   for (const group of live.classicGroups()) {
     const isNew = live.store.get(group.groupId) === undefined && group.members.size > 0
     if (isNew) yield toListedGroup(group.groupId, group)
+  }
+}
+
+function* listExpiredGroups(live: LiveGroups, topics: TopicsView) {
+  for (const groupId of live.store.former.listGroups((name) => topics.byName(name)?.id)) {
+    if ((live.store.get(groupId) ?? live.getNonEmptyGroup(groupId)) === undefined)
+      yield { ...toListedGroup(groupId, undefined), groupState: 'Expired' }
   }
 }
 

@@ -1,11 +1,11 @@
 /**
  * What remains of the offsets that the coordinator has deleted on its own: expired offsets, and offset 0 in place of those of a
- * deleted topic. Only Millrace's members see them (`offset-fetch.ts`). They would otherwise start as a new group, and pass a gap.
+ * deleted topic. Only Millrace's members and tools see them (`offset-fetch.ts`). A member would otherwise start as a new group, and pass a gap.
  *
  * Only `GroupStore` changes them, by replay. They belong to no owner, and never cause a rejection: the oldest make room.
  * Invariant: a committed offset of the same partition takes precedence, so a commit need not delete a former offset.
  */
-import { getOrInsert } from '@millrace/base'
+import { getOrInsert, type Uuid } from '@millrace/base'
 import { coordinatorRecord, type CoordinatorRecord } from '@millrace/protocol'
 import { groupBytes, offsetBytes, topicBytes } from '../state-bytes.ts'
 import type { FormerOffset, OffsetKey, StoredGroup } from '../stored-group.ts'
@@ -20,6 +20,16 @@ export class FormerOffsets {
 
   ofGroup(groupId: string): ReadonlyMap<string, ReadonlyMap<number, FormerOffset>> | undefined {
     return this.#groups.get(groupId)
+  }
+
+  /** Lists the groups that have an expired offset in an existing topic. */
+  *listGroups(topicIdOf: (topic: string) => Uuid | undefined): Generator<string> {
+    for (const [group, topics] of this.#groups) {
+      const hasExpired = [...topics].some(([topic, partitions]) =>
+        [...partitions.values()].some(({ topicId }) => topicId === topicIdOf(topic)),
+      )
+      if (hasExpired) yield group
+    }
   }
 
   replay({ group, topic, partition }: OffsetKey, value: FormerOffset | null): void {

@@ -10,8 +10,8 @@
  * Offsets of open transactions are never returned. With `requireStable`, their partitions get UNSTABLE_OFFSET_COMMIT,
  * so that a new owner waits for the transaction of the former owner (KIP-447).
  *
- * With `includeUncommitted`, a partition without an offset gets its former offset, or else 0 if it was created after the group began
- * to read the topic.
+ * With `includeExpired`, a partition without an offset gets its expired offset. With `includeUncommitted`, it gets that, or else 0
+ * if it was created after the group began to read the topic.
  */
 import { NO_LEADER_EPOCH, NO_OFFSET, type Offset, type Uuid, ZERO_UUID } from '@millrace/base'
 import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
@@ -24,6 +24,7 @@ import { requestedTopic } from './requested-topic.ts'
 
 type Request = RequestOf<'OffsetFetch'>
 type GroupTopics = Request['groups'][number]['topics']
+type FetchedTopic = ReturnType<typeof fetchTopicOffsets>
 
 interface OffsetFetchContext {
   readonly store: GroupStore
@@ -32,6 +33,7 @@ interface OffsetFetchContext {
   readonly version: number
   readonly requireStable: boolean
   readonly includeUncommitted: boolean
+  readonly includeExpired: boolean
   /** The offsets with commit metadata that are already in the response, so that each is returned only once. */
   readonly answered: Set<object>
 }
@@ -49,6 +51,7 @@ export function handleOffsetFetch(
     version,
     requireStable: request.requireStable,
     includeUncommitted: request.includeUncommitted,
+    includeExpired: request.includeExpired || request.includeUncommitted,
     answered: new Set(),
   }
   const offsetsOf = (groupId: string, requested: GroupTopics) =>
@@ -112,8 +115,8 @@ function fetchTopicOffsets(
       return partitionErrorResponse(partitionIndex, ErrorCode.UNSTABLE_OFFSET_COMMIT)
     const committed = store.committedOffset(groupId, name, partitionIndex)
     const isCurrent = committed !== undefined && matchesTopicId(committed, view?.id)
-    const mayResume = fetch.includeUncommitted && !isCurrent && view !== undefined && restored === undefined
-    const uncommitted = mayResume ? findUncommittedOffset(store, groupId, view, partitionIndex) : undefined
+    const mayResume = fetch.includeExpired && !isCurrent && view !== undefined && restored === undefined
+    const uncommitted = mayResume ? findUncommittedOffset(fetch, groupId, view, partitionIndex) : undefined
     const found = uncommitted ?? committed
     if (found !== undefined && found.metadata !== '') {
       if (answered.has(found)) return []
@@ -131,14 +134,14 @@ function fetchTopicOffsets(
 }
 
 function findUncommittedOffset(
-  store: GroupStore,
+  { store, includeUncommitted }: OffsetFetchContext,
   groupId: string,
   topic: TopicView,
   partition: number,
 ): Pick<CommittedOffset, 'offset' | 'metadata'> | undefined {
   const former = store.former.ofGroup(groupId)?.get(topic.name)?.get(partition)
   if (former?.topicId === topic.id) return former
-  const isNew = partition >= (store.firstPartitionCount(groupId, topic) ?? Infinity)
+  const isNew = includeUncommitted && partition >= (store.firstPartitionCount(groupId, topic) ?? Infinity)
   return isNew ? { offset: 0 as Offset, metadata: '' } : undefined
 }
 
@@ -172,17 +175,27 @@ function fetchAllOffsets(fetch: OffsetFetchContext, groupId: string) {
     )
     return [{ name, topicId: topicId ?? ZERO_UUID, partitions: fetchedPartitions }]
   })
-  return [...stored, ...restored, ...(fetch.includeUncommitted ? fetchFormerOffsets(fetch, groupId) : [])]
+  return addFormerOffsets(fetch, groupId, [...stored, ...restored])
 }
 
-/** Only of the topics in which the group has no committed offset. */
-function fetchFormerOffsets(fetch: OffsetFetchContext, groupId: string) {
+function addFormerOffsets(fetch: OffsetFetchContext, groupId: string, found: readonly FetchedTopic[]) {
   const { store, topics } = fetch
-  return [...(store.former.ofGroup(groupId) ?? [])].flatMap(([name, partitions]) => {
+  const former = store.former.ofGroup(groupId)
+  // A share group may have taken the id of an expired group.
+  if (!fetch.includeExpired || former === undefined || store.get(groupId)?.share) return found
+  const byName = new Map(found.map((topic) => [topic.name, topic]))
+  for (const [name, partitions] of former) {
     const topicId = topics.byName(name)?.id
-    if (topicId === undefined || store.get(groupId)?.offsets.has(name) === true) return []
-    return fetchTopicOffsets(fetch, groupId, { name, topicId, partitionIndexes: [...partitions.keys()] })
-  })
+    if (topicId === undefined) continue
+    const known = byName.get(name)?.partitions ?? []
+    const listed = new Set(known.map(({ partitionIndex }) => partitionIndex))
+    const partitionIndexes = [...partitions.keys()].filter((index) => !listed.has(index))
+    const added = fetchTopicOffsets(fetch, groupId, { name, topicId, partitionIndexes }).partitions.filter(
+      (one) => 'isUncommitted' in one || one.errorCode !== ErrorCode.NONE,
+    )
+    if (added.length > 0) byName.set(name, { name, topicId, partitions: [...known, ...added] })
+  }
+  return [...byName.values()]
 }
 
 function isUnstable(

@@ -36,6 +36,21 @@ describe('an expired offset', () => {
     ])
   })
 
+  it('is listed for tools beside the commits of its topic, but not for a later topic', () => {
+    const request = { groups: [{ groupId: 'g', topics: null }], includeExpired: true }
+    const view = (driver: GroupDriver) => [
+      driver.ask('ListGroups', { includeExpired: true }).groups.map(({ groupState }) => groupState),
+      driver.ask('OffsetFetch', request).groups[0]!.topics.map(({ partitions }) => partitions.map((each) => each.committedOffset)),
+    ]
+    const driver = expired()
+    expect(view(driver)).toEqual([['Expired'], [[5]]])
+    commit(driver, 2, { partitionIndex: 1 })
+    expect(view(driver)).toEqual([['Empty'], [[2, 5]]])
+    const recreated = expired()
+    recreated.step({ kind: 'metadata', topics: topicsNamed(['t'], 1, 5) })
+    expect(view(recreated)).toEqual([[], []])
+  })
+
   it('gives way to a commit', () => {
     const driver = expired()
     commit(driver, 2)

@@ -172,7 +172,11 @@ async function fetchGroupPositions(
   partitions: readonly number[],
 ): Promise<GroupPosition[]> {
   const topicPartitions = partitions.map((partition) => ({ topic, partition }))
-  return await groupPositions(admin, topicPartitions, await admin.listGroupOffsets(group))
+  return await groupPositions(
+    admin,
+    topicPartitions,
+    await admin.listGroupOffsets(group, { includeExpired: true }),
+  )
 }
 
 /**
@@ -184,7 +188,7 @@ async function buildSkipMetadata(
   group: string,
   { topic, partition, offset }: RecordLocation,
 ): Promise<string> {
-  const commit = (await admin.listGroupOffsets(group)).find(
+  const commit = (await admin.listGroupOffsets(group, { includeExpired: true })).find(
     (each) => each.topic === topic && each.partition === partition,
   )
   const { stopped, ...others } = parseCommitMetadata(commit?.metadata)

@@ -130,7 +130,7 @@ export interface RedriveOptions extends LetterSelection {
   readonly to?: 'group' | 'source' | undefined
   /**
    * With `to: 'source'`, a dead letter is sent only to a topic in which the group has a committed offset, or to one of these.
-   * Name a topic here if the group's offsets have expired.
+   * Name a topic here if the group has lost its offsets.
    */
   readonly allowSources?: readonly string[] | undefined
   /**

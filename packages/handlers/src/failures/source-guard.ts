@@ -47,6 +47,7 @@ export class SourceGuard {
       const offsets = await listOffsetsOfGroup(cluster, call.group, {
         signal: call.signal,
         isFetchedOnly: true,
+        includeExpired: true,
       })
       return new SourceGuard(call, options, new Set([...allowSources, ...offsets.map(({ topic }) => topic)]))
     } catch (error) {

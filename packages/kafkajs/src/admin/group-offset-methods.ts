@@ -51,7 +51,7 @@ async function fetchCommittedOffsets(
 ): Promise<Map<string, CommittedOffset[]>> {
   const described = await client.describeTopics(topics)
   const all = Map.groupBy(
-    await client.listGroupOffsets(groupId, { includeNegative: true, type: 'classic' }),
+    await client.listGroupOffsets(groupId, { includeNegative: true, includeExpired: true, type: 'classic' }),
     ({ topic }) => topic,
   )
   if (topics.length === 0) return all

@@ -2,6 +2,7 @@
 import { storeOfTopic, targetOfScheduleTopic } from '@millrace/base'
 import type { Admin, CommittedOffset, TopicListing } from '@millrace/client'
 import { parseCommitMetadata } from '@millrace/protocol'
+import { describeGroup } from '../describe-group.ts'
 import { ignoreErrorCodes } from '../ignore-error-codes.ts'
 import { claimsOf, fitsGroup, type GroupEvidence, type TopicClaim } from './topic-kinds.ts'
 
@@ -34,11 +35,13 @@ export async function fetchApplication(
   group: string,
   listed: readonly TopicListing[],
 ): Promise<Application> {
-  const [described] = (await ignoreErrorCodes(['GROUP_ID_NOT_FOUND'], admin.describeGroups([group]))) ?? []
+  const described = await ignoreErrorCodes(['GROUP_ID_NOT_FOUND'], describeGroup(admin, group))
   const type = described?.type ?? null
   const members = described?.members ?? []
   const offsets =
-    type === null ? [] : await admin.listGroupOffsets(group, { type, includeNegative: type === 'share' })
+    type === null
+      ? []
+      : await admin.listGroupOffsets(group, { type, includeNegative: type === 'share', includeExpired: true })
   const claims = listed.flatMap(({ name }) => claimsOf(name)).filter((claim) => claim.group === group)
   const hasState = claims.some(({ kind }) => kind === 'checkpoint') || namesCheckpoint(offsets)
   const doubtful = claims.map(({ topic }) => topic).filter((topic) => !isKnownStore(group, topic, offsets))

@@ -49,7 +49,7 @@ export async function countBacklog(
   }
   const read =
     kind === 'retry' && type === 'share'
-      ? await clients.admin.listGroupOffsets(retryGroup(group), { type: 'consumer' })
+      ? await clients.admin.listGroupOffsets(retryGroup(group), { type: 'consumer', includeExpired: true })
       : commits
   const unread = await countRecords(clients.admin, topic, retention, read)
   // A retry that is not due yet is a scheduled message for its job retry topic.

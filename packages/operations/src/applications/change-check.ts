@@ -1,6 +1,6 @@
 /**
  * The one check of every command that deletes, purges, restores or reconfigures a topic, or changes a group's offsets. It looks up
- * what the changes concern, and asks the rules. It uses only Kafka's APIs, and changes nothing.
+ * what the changes concern, and asks the rules. It works on Apache Kafka too, and changes nothing.
  *
  * Invariants: the verdict is the same for every caller, and a lookup that fails rejects the change.
  */
@@ -40,6 +40,7 @@ import {
 } from './topic-policy.ts'
 import {
   judgeDeletion,
+  judgeLeftover,
   judgePolicy,
   judgePurge,
   judgeRestore,
@@ -138,7 +139,9 @@ class ChangeCheck {
     switch (change.action) {
       case 'delete':
       case 'purge':
-        return isInternal ? judgeInternalDeletion(topic, await countRecords(admin, topic)) : null
+        return isInternal
+          ? judgeInternalDeletion(topic, await countRecords(admin, topic))
+          : await this.#judgeLeftover(topic)
       case 'configure': {
         if (change.acceptsLoss === true && !isInternal) return null
         const policies = await fetchPolicyChange(admin, change)
@@ -153,6 +156,15 @@ class ChangeCheck {
         // The broker backs up what it overwrites.
         return null
     }
+  }
+
+  /** State needs no such rule, because its checkpoint topic shows its owner. */
+  async #judgeLeftover(topic: string): Promise<Harm | null> {
+    for (const claim of claimsOf(topic)) {
+      if (!isState(claim) && (await this.#applicationOf(claim.group)).type === null)
+        return judgeLeftover(claim, await countRecords(this.#clients.admin, topic))
+    }
+    return null
   }
 
   async #judgeOwnTopic(change: TopicChange, situation: Situation): Promise<Harm | null> {

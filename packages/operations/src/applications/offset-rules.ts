@@ -57,17 +57,23 @@ export function judgeOffsetDeletion(
   return [
     warning(
       `if the application starts again without these offsets of group ${group}, it runs the finished retries in ${plural(names.length, 'topic')} again`,
-      `To prevent that, run \`millrace topic delete ${names.join(' ')}\`.`,
+      `To delete them with any unfinished messages, run \`millrace topic delete ${names.join(' ')} --force\`.`,
     ),
   ]
 }
 
-/** For a topic that the application reads, whether an input or a repartition topic. */
+/** For a topic that the application may read, whether an input or a repartition topic. */
 export function judgeInputGrowth(application: Application, topic: string): Harm | null {
   const { group, commits, subscribed } = application
-  if (!subscribed.has(topic) && commits.every((commit) => commit.topic !== topic)) return null
+  const read = new Set([...subscribed, ...commits.map((commit) => commit.topic)])
+  if (read.size > 0 && !read.has(topic)) return null
   const isKeyed = hasKeyedState(application, topic)
   if (isKeyed === false) return null
+  if (read.size === 0)
+    return rejection(
+      `can't tell if group ${group} keeps state for the keys of ${topic}: it has stores, but no offsets`,
+      `If its application is retired, \`millrace group reset ${shellWord(group)} --execute\` removes the stores.`,
+    )
   const problem = `${isKeyed === null ? 'if ' : ''}group ${group} keeps state for the keys of ${topic}${isKeyed === null ? ',' : ', and'} more partitions would move keys away from their state. The application would stop with STATE_MISMATCH, and partitions can't be removed`
   return rejection(problem, repartitionRemedy(group))
 }

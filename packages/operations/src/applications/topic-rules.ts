@@ -63,6 +63,15 @@ export function judgeDeletion(situation: Situation, { waiting }: Backlog): Harm 
   return rejection(`${describe(claim)}, and ${effect}`, remedy)
 }
 
+/** For the deletion or purge of a topic whose group is gone, so that nothing tells whether its records are still needed. */
+export function judgeLeftover({ topic, kind, group }: TopicClaim, { waiting }: Backlog): Harm | null {
+  if (waiting === 0) return null
+  return rejection(
+    `${topic} may hold ${CONTENTS[kind]} of group ${group}, which does not exist now, and ${plural(waiting, 'record')} would be lost`,
+    `\`millrace consume ${topic} --from earliest --exit-at-end\` shows them.`,
+  )
+}
+
 function judgeStateDeletion({ application, claim }: Situation, waiting: number): Harm | null {
   const { group, removedStores, subscribed, memberCount } = application
   if (removedStores.includes(claim.topic))

@@ -119,7 +119,7 @@ export async function restoreApplication(
   for (const topic of topics.filter((name) => !isCheckpointTopic(name))) await restoreTopic(topic)
   // The restore of a repartition topic gives the group its last offsets there, which are not the backup's.
   const committed = await commitOffsets(admin, plan)
-  const present = await admin.listGroupOffsets(group, { type: 'consumer' })
+  const present = await admin.listGroupOffsets(group, { type: 'consumer', includeExpired: true })
   const newer = present.filter((commit) => !committed.has(partitionName(commit)))
   await admin.deleteGroupOffsets(group, newer, { type: 'consumer' })
   for (const topic of topics.filter(isCheckpointTopic)) await restoreTopic(topic)

@@ -53,7 +53,7 @@ export async function planGroupMigration(
   const origin = source ?? target
   await requireNoMembers(target.admin, group, 'new')
   if (source !== null) await requireNoMembers(source.admin, group, 'old')
-  const commits = await origin.admin.listGroupOffsets(group, { type: 'consumer' })
+  const commits = await origin.admin.listGroupOffsets(group, { type: 'consumer', includeExpired: true })
   if (commits.length === 0)
     throw new OperationError(
       'GROUP_ID_NOT_FOUND',
@@ -71,7 +71,7 @@ export async function planGroupMigration(
     offset,
     metadata: retag(metadata, topicTag(clusterId, copies.get(topic)!.topicId)),
   }))
-  const current = await target.admin.listGroupOffsets(group, { type: 'consumer' })
+  const current = await target.admin.listGroupOffsets(group, { type: 'consumer', includeExpired: true })
   // A run that has continued has also extended its repartition topics, which would look like an incomplete copy.
   requireNoProgress(group, retagged, current)
   const planned = await mapConcurrent(retagged, PARTITIONS_IN_FLIGHT_MAX, async (commit) => {

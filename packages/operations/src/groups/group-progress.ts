@@ -4,6 +4,7 @@ import { MillraceError, partitionName } from '@millrace/client'
 import type { Admin, GroupDescription, GroupMemberDescription, TopicPartition } from '@millrace/client'
 import { lowestWatermarkOf, stateTotals, type StateTotals } from '@millrace/client/group-state'
 import { type LowestWatermark, parseCommitMetadata, type ThrottleReason } from '@millrace/protocol'
+import { describeGroup } from '../describe-group.ts'
 import { fetchOffsetRanges, type PartitionQuery } from '../partition-ranges.ts'
 import { partitionLag, retriedTopicOf, retryDelayMs } from '../lag.ts'
 import { fetchSharePartitions } from './share-partitions.ts'
@@ -16,6 +17,8 @@ export type MemberIdentity = Pick<
 interface PartitionProgress extends TopicPartition {
   /** The committed offset, or null if the group has none for this partition. */
   readonly offset: number | null
+  /** Set if `offset` has expired. Only Millrace's consumers continue there. */
+  readonly isExpired?: true
   /** Null if the partition no longer exists, has no leader, or its leader doesn't know the end offset yet. */
   readonly endOffset: number | null
   /** The consumer lag in records, as defined in lag.ts. Null if unknown. */
@@ -68,10 +71,10 @@ export async function fetchGroupProgress(
   group: string,
   timeoutMs: number,
 ): Promise<GroupProgress> {
-  const [described] = await admin.describeGroups([group])
-  return await (described!.type === 'share' ? fetchShareProgress : fetchConsumerProgress)(
+  const described = await describeGroup(admin, group)
+  return await (described.type === 'share' ? fetchShareProgress : fetchConsumerProgress)(
     admin,
-    described!,
+    described,
     timeoutMs,
   )
 }
@@ -106,14 +109,14 @@ async function fetchConsumerProgress(
   timeoutMs: number,
 ): Promise<GroupProgress> {
   const { group, type, members } = described
-  const committed = await admin.listGroupOffsets(group, { type })
+  const committed = await admin.listGroupOffsets(group, { type, includeExpired: true })
   const owners = ownersByPartition(members, 'partitions')
   const targets = ownersByPartition(members, 'targetPartitions')
   const groupPartitions = new Map<string, TopicPartition>(
     committed.map((place) => [partitionName(place), place]),
   )
   for (const [name, { place }] of [...owners, ...targets]) groupPartitions.set(name, place)
-  const offsets = new Map(committed.map((place) => [partitionName(place), place.offset]))
+  const offsets = new Map(committed.map((place) => [partitionName(place), place]))
   const topics = (await admin.listTopics()).map(({ name }) => name)
   const existing = await describeGroupPartitions(admin, group, topics, groupPartitions)
   const found = existing.length === 0 ? [] : await admin.findPendingOffsets(group, existing)
@@ -126,7 +129,7 @@ async function fetchConsumerProgress(
       .map((place) => [partitionName(place), place]),
   )
   const readOffsetOf = (place: TopicPartition): number | undefined =>
-    offsets.get(partitionName(place)) ?? (isRetryTopic(group, place.topic) ? 0 : undefined)
+    offsets.get(partitionName(place))?.offset ?? (isRetryTopic(group, place.topic) ? 0 : undefined)
   const read = existing
     .filter((place) => groupPartitions.has(partitionName(place)) || unread.has(partitionName(place)))
     .map((place) => ({
@@ -146,7 +149,8 @@ async function fetchConsumerProgress(
     return {
       topic,
       partition,
-      offset: offsets.get(name) ?? null,
+      offset: offsets.get(name)?.offset ?? null,
+      ...(offsets.get(name)?.isExpired && { isExpired: true as const }),
       endOffset,
       lag,
       delayed,

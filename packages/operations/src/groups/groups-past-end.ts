@@ -96,12 +96,16 @@ async function collectGroupOffsets(
     cluster.metadata.brokers,
     limitMs,
     async ({ nodeId: broker }, timeoutMs) => {
-      for (const { group } of await admin.listGroups({ broker, timeoutMs })) offsets.set(group, null)
+      for (const { group } of await admin.listGroups({ broker, timeoutMs, includeExpired: true }))
+        offsets.set(group, null)
     },
   )
   const ofGroups = await collectRequestErrors([...offsets.keys()], limitMs, async (group, timeoutMs) =>
     // Share groups are left out, because a new leader moves their start offsets back by itself.
-    offsets.set(group, await admin.listGroupOffsets(group, { timeoutMs, type: 'consumer' })),
+    offsets.set(
+      group,
+      await admin.listGroupOffsets(group, { timeoutMs, type: 'consumer', includeExpired: true }),
+    ),
   )
   return ofBrokers.concat(ofGroups)
 }

@@ -192,7 +192,11 @@ class QueueCounter {
     const { admin } = this.#clients
     const names = this.#retryTopicsByGroup.get(group)
     if (names === undefined) return 0
-    const commits = await admin.listGroupOffsets(retryGroup(group), { ...this.#options, type: 'consumer' })
+    const commits = await admin.listGroupOffsets(retryGroup(group), {
+      ...this.#options,
+      type: 'consumer',
+      includeExpired: true,
+    })
     const offsets = new Map(commits.map((each) => [partitionName(each), each.offset]))
     const queries = (await admin.describeTopics(names, this.#options)).flatMap(
       ({ name: topic, partitions }) =>

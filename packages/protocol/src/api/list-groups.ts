@@ -1,6 +1,6 @@
 /** ListGroups: lists the groups that the receiving broker coordinates, filtered by state (KIP-518) and type (KIP-848). */
 import { defineApi } from '../schema/define-api.ts'
-import { array, int16, int32, offset, string, struct, uuid } from '../schema/field.ts'
+import { array, bool, int16, int32, offset, string, struct, uuid } from '../schema/field.ts'
 import { clusterAction, clusterActions, groupActions } from '../schema/resource.ts'
 
 export const listGroups = defineApi({
@@ -25,6 +25,8 @@ export const listGroups = defineApi({
       },
       { versions: '5+', tag: 10_000, nullable: '5+', default: null, ignorable: true },
     ),
+    /** Also list the groups that have only expired offsets, in the state `Expired`. Not part of Kafka's schema. */
+    includeExpired: bool({ versions: '5+', tag: 10_001, default: false, ignorable: true }),
   },
   response: {
     throttleTimeMs: int32({ versions: '1+', default: 0, ignorable: true }),

@@ -85,6 +85,8 @@ export const offsetFetch = defineApi({
      * Kafka's schema.
      */
     includeUncommitted: bool({ versions: '8+', tag: 10_000, default: false, ignorable: true }),
+    /** Return only the expired offsets among those of `includeUncommitted`. Not part of Kafka's schema. */
+    includeExpired: bool({ versions: '8+', tag: 10_001, default: false, ignorable: true }),
   },
   response: {
     throttleTimeMs: int32({ versions: '3+', default: 0, ignorable: true }),
@@ -124,7 +126,7 @@ export const offsetFetch = defineApi({
                 committedLeaderEpoch: leaderEpoch({ default: NO_LEADER_EPOCH }),
                 metadata: string({ nullable: '8+' }),
                 errorCode: int16(),
-                /** The offset is returned only because of `includeUncommitted`. Not part of Kafka's schema. */
+                /** The offset is returned only because of `includeUncommitted` or `includeExpired`. Not part of Kafka's schema. */
                 isUncommitted: bool({ versions: '8+', tag: 10_000, default: false, ignorable: true }),
               }),
             ),

@@ -66,7 +66,7 @@ export class FormerTopics {
   /** @returns whether a former topic is in use, or has something left */
   async #check(signal: AbortSignal): Promise<boolean> {
     const { group, topics, memberId } = this.#options.host
-    const all = await topics.admin.listGroupOffsets(group, { signal, type: 'consumer' })
+    const all = await topics.admin.listGroupOffsets(group, { signal, type: 'consumer', includeExpired: true })
     const commits = Map.groupBy(all, ({ topic }) => topic)
     const isOfInterest = (topic: string): boolean =>
       !this.#isInput(topic) && (this.#keyByOf(topic) !== null || storesOf(commits.get(topic)).length > 0)

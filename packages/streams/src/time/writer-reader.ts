@@ -63,8 +63,10 @@ export class WriterReader {
     if (monoMs < (this.#deniedUntilMs.get(group) ?? -Infinity)) return null
     try {
       const offsets = await listGroupOffsets(cluster, group, false, cluster.scope(this.#call))
+      // A writer whose offsets have expired counts as retired, or it would hold its readers back for ever.
+      const current = offsets.filter(({ isExpired }) => isExpired !== true)
       return new GroupCommits(
-        offsets.map(({ metadata, ...offset }) => {
+        current.map(({ metadata, ...offset }) => {
           const { watermark, statistics } = parseCommitMetadata(metadata)
           return { ...offset, watermark, statistics }
         }),
