@@ -130,7 +130,12 @@ export class UnfinishedJobs {
     coordinators: number[],
     topics: QueriedTopics,
   ): Promise<ShareGroups | null> {
-    const request = { statesFilter: [], typesFilter: ['share'], includeExpired: false, shareQuery: { coordinators, topics } }
+    const request = {
+      statesFilter: [],
+      typesFilter: ['share'],
+      includeExpired: false,
+      shareQuery: { coordinators, topics },
+    }
     const response = await this.#send(broker, 'ListGroups', request)
     if (response?.errorCode !== ErrorCode.NONE) return null
     const groupIds = response.groups.map(({ groupId }) => groupId)

@@ -1,6 +1,7 @@
 /** Whatever of ours reads a group's offsets, or lists groups to protect them, sees its expired offsets. */
 import { Kafka, logLevel } from '@millrace/kafkajs'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
+import { ClockCheckpoint } from '../../../storage/src/directory/clock-checkpoint.ts'
 import { simulate } from '../../../testkit/src/index.ts'
 import { ApplicationRig } from '../application-rig.ts'
 
@@ -10,7 +11,6 @@ const config = {
   'group.initial.rebalance.delay.ms': 0,
   'offsets.retention.check.interval.ms': 1000,
   'log.retention.ms': -1,
-  'clock.jump.delay.ms': 0,
 }
 
 /** Each of the groups has stopped at offset 1 of the two records in each partition of `orders`. */
@@ -25,6 +25,8 @@ function afterExpiry(groups: string[], body, prepare = async (_rig, _sim) => {})
     await prepare(rig, sim)
     await sim.kill(1)
     await sim.fastForward(31 * 86_400_000)
+    // With its clock checkpoint, the broker would doubt the new date for two hours.
+    using _read = vi.spyOn(ClockCheckpoint.prototype, 'read').mockReturnValue(null)
     await sim.restart(1)
     await sim.waitFor(async () => (await rig.admin.listGroups()).length === 0, { timeoutMs: 20_000 })
     await body(rig, sim)

@@ -261,8 +261,7 @@ export class Admin {
 
   /**
    * State and members, in the order of `groups`.
-   * @throws BrokerError GROUP_ID_NOT_FOUND; TOPIC_AUTHORIZATION_FAILED if a group of type `consumer` or `share` reads a
-   * topic that the client may not describe
+   * @throws BrokerError GROUP_ID_NOT_FOUND; TOPIC_AUTHORIZATION_FAILED if a `consumer` or `share` group reads a topic that ACLs hide
    */
   async describeGroups(
     groups: readonly string[],

@@ -40,7 +40,9 @@ describe('an expired offset', () => {
     const request = { groups: [{ groupId: 'g', topics: null }], includeExpired: true }
     const view = (driver: GroupDriver) => [
       driver.ask('ListGroups', { includeExpired: true }).groups.map(({ groupState }) => groupState),
-      driver.ask('OffsetFetch', request).groups[0]!.topics.map(({ partitions }) => partitions.map((each) => each.committedOffset)),
+      driver
+        .ask('OffsetFetch', request)
+        .groups[0]!.topics.map(({ partitions }) => partitions.map((each) => each.committedOffset)),
     ]
     const driver = expired()
     expect(view(driver)).toEqual([['Expired'], [[5]]])
