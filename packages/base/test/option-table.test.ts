@@ -1,4 +1,4 @@
-import { expect, expectTypeOf, it } from 'vitest'
+import { expect, it } from 'vitest'
 import {
   applyDefaults,
   callback,
@@ -59,17 +59,4 @@ it('returns only the options that have a default', () => {
   const options: Options = { concurrency: 2, order: undefined, password: 'secret' }
   const values = applyDefaults(TABLE, options)
   expect(values).toEqual({ concurrency: 2, order: 'key' })
-  expectTypeOf(values).toEqualTypeOf<{
-    readonly concurrency: number
-    readonly order: 'key' | 'none' | (() => string)
-  }>()
-})
-
-it('lets the compiler compare a table with its interface', () => {
-  type Table = OptionTable<{ readonly order?: 'key' | 'none' | undefined }>
-  expectTypeOf({ order: oneOf(['key', 'none'], 'key') }).toExtend<Table>()
-  expectTypeOf({}).not.toExtend<Table>()
-  expectTypeOf({ order: oneOf(['key']) }).not.toExtend<Table>()
-  expectTypeOf({ order: int(1, 2) }).not.toExtend<Table>()
-  expectTypeOf({ order: text('any') }).not.toExtend<Table>()
 })

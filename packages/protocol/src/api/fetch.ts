@@ -59,6 +59,47 @@ const earlierProducers = array(
   { versions: '17+', nullable: '17+', tag: 10_031, default: null, ignorable: true },
 )
 
+/** The fields of a partition's response that are not part of Kafka's schema. */
+const ownPartitionFields = {
+  /** The `fetchId` of the follower's fetch that this responds to; −1 for a consumer. */
+  fetchId: int64({ versions: '17+', tag: 10_000, default: -1, ignorable: true }),
+  /** The port of the partition's shard if the fetch went to another shard, else 0. */
+  shardPort: int32({ versions: '17+', tag: 10_001, default: 0, ignorable: true }),
+  /** For followers: the leader has dropped tombstones only below this offset. */
+  droppedTombstonesEnd: offset({
+    versions: '17+',
+    tag: 10_002,
+    default: 0 as Offset,
+    ignorable: true,
+  }),
+  /** Always true with records. Without it, a follower of 0.6.0 doesn't fetch during a flush. */
+  takesFlushReports: bool({ versions: '17+', tag: 10_003, default: false, ignorable: true }),
+  /** For followers: records below `logStartOffset` may be in tiered storage. */
+  isTiered: bool({ versions: '17+', tag: 10_004, default: false, ignorable: true }),
+  /**
+   * True if the follower's log ends at the leader's log start offset, and the follower's last record matches the last
+   * record that the leader deleted.
+   */
+  hasComparedDeleted: bool({ versions: '17+', tag: 10_005, default: false, ignorable: true }),
+  /** With CORRUPT_MESSAGE: the first readable offset after the corrupt range. */
+  corruptEndOffset: offset({ versions: '12+', tag: 10_030, default: NO_OFFSET, ignorable: true }),
+  /** For a follower that catches up: the leader had these records by this wall time. */
+  arrivedMs: int64({ versions: '17+', tag: 10_040, default: -1, ignorable: true }),
+  /** Like `droppedTombstonesEnd`, but without transaction markers; −1 without compaction. */
+  tombstonesStartOffset: offset({
+    versions: '17+',
+    tag: 10_041,
+    default: NO_OFFSET,
+    ignorable: true,
+  }),
+  /** For a follower whose log is empty: the producers' last batches below its fetch offset. */
+  producers: earlierProducers,
+  /**
+   * With OFFSET_OUT_OF_RANGE: the consumer would have got no message between its fetch offset and `logStartOffset`.
+   */
+  hasMissedNothing: bool({ versions: '17+', tag: 10_042, default: false, ignorable: true }),
+}
+
 export const fetch = defineApi({
   key: 1,
   name: 'Fetch',
@@ -227,44 +268,7 @@ export const fetch = defineApi({
             }),
             preferredReadReplica: nodeId({ versions: '11+', default: NO_NODE, ignorable: true }),
             records: servedRecords({ nullable: '0+' }),
-            /** The `fetchId` of the follower's fetch that this responds to; −1 for a consumer. Not part of Kafka's schema. */
-            fetchId: int64({ versions: '17+', tag: 10_000, default: -1, ignorable: true }),
-            /** The port of the partition's shard if the fetch went to another shard, else 0. Not part of Kafka's schema. */
-            shardPort: int32({ versions: '17+', tag: 10_001, default: 0, ignorable: true }),
-            /** For followers: the leader has dropped tombstones only below this offset. Not part of Kafka's schema. */
-            droppedTombstonesEnd: offset({
-              versions: '17+',
-              tag: 10_002,
-              default: 0 as Offset,
-              ignorable: true,
-            }),
-            /** Always true with records. Without it, a follower of 0.6.0 doesn't fetch during a flush. Not part of Kafka's schema. */
-            takesFlushReports: bool({ versions: '17+', tag: 10_003, default: false, ignorable: true }),
-            /** For followers: records below `logStartOffset` may be in tiered storage. Not part of Kafka's schema. */
-            isTiered: bool({ versions: '17+', tag: 10_004, default: false, ignorable: true }),
-            /**
-             * True if the follower's log ends at the leader's log start offset, and the follower's last record matches the last
-             * record that the leader deleted. Not part of Kafka's schema.
-             */
-            hasComparedDeleted: bool({ versions: '17+', tag: 10_005, default: false, ignorable: true }),
-            /** With CORRUPT_MESSAGE: the first readable offset after the corrupt range. Not part of Kafka's schema. */
-            corruptEndOffset: offset({ versions: '12+', tag: 10_030, default: NO_OFFSET, ignorable: true }),
-            /** For a follower that catches up: the leader had these records by this wall time. Not part of Kafka's schema. */
-            arrivedMs: int64({ versions: '17+', tag: 10_040, default: -1, ignorable: true }),
-            /** Like `droppedTombstonesEnd`, but without transaction markers; −1 without compaction. Not part of Kafka's schema. */
-            tombstonesStartOffset: offset({
-              versions: '17+',
-              tag: 10_041,
-              default: NO_OFFSET,
-              ignorable: true,
-            }),
-            /** For a follower whose log is empty: the producers' last batches below its fetch offset. Not part of Kafka's schema. */
-            producers: earlierProducers,
-            /**
-             * With OFFSET_OUT_OF_RANGE: the consumer would have got no message between its fetch offset and `logStartOffset`. Not
-             * part of Kafka's schema.
-             */
-            hasMissedNothing: bool({ versions: '17+', tag: 10_042, default: false, ignorable: true }),
+            ...ownPartitionFields,
           }),
         ),
       }),

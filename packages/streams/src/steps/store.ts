@@ -24,22 +24,16 @@ const STORE_OPTIONS = { ttlMs: withDefault(durationOrInfinity(1), Infinity) } sa
  * }, { stores: [balances] })
  * ```
  */
-export function store<Value>(
+export function store<Value, Input = Value, Whole = unknown>(
   name: string,
-  serde: JsonSerde<Value>,
+  serde: (Serde<Value, Input> | JsonSerde<NoInfer<Value>>) & { readonly '~value'?: Whole },
   options?: { readonly ttlMs?: number | undefined },
-): Store<Value>
-/** Declares a store with any other serde. @throws ConfigError */
-export function store<Value, Input = Value>(
+): unknown extends Whole ? Store<Value, Input> : Store<Whole>
+export function store(
   name: string,
-  serde: Serde<Value, Input>,
-  options?: { readonly ttlMs?: number | undefined },
-): Store<Value, Input>
-export function store<Value, Input = Value>(
-  name: string,
-  serde: Serde<Value, Input>,
+  serde: Serde<unknown, never>,
   options: { readonly ttlMs?: number | undefined } = {},
-): Store<Value, Input> {
+): Store<unknown, never> {
   const { ttlMs } = resolveOptions('store', STORE_OPTIONS, options)
   if (typeof name !== 'string' || !NAME.test(name))
     throw new ConfigError(
