@@ -942,6 +942,28 @@ declare const apis: {
       topic: string;
       topicId: Uuid;
       partitions: {
+        fetchId: number;
+        shardPort: number;
+        droppedTombstonesEnd: Offset;
+        takesFlushReports: boolean;
+        isTiered: boolean;
+        hasComparedDeleted: boolean;
+        corruptEndOffset: Offset;
+        arrivedMs: number;
+        tombstonesStartOffset: Offset;
+        producers: {
+          producerId: ProducerId;
+          producerEpoch: ProducerEpoch;
+          coordinatorEpoch: number;
+          idleMs: number;
+          batches: {
+            lastSequence: number;
+            lastOffset: Offset;
+            offsetDelta: number;
+            timestamp: TimestampMs;
+          }[];
+        }[] | null;
+        hasMissedNothing: boolean;
         partitionIndex: number;
         errorCode: number;
         highWatermark: Offset;
@@ -965,28 +987,6 @@ declare const apis: {
         }[] | null;
         preferredReadReplica: NodeId;
         records: Buffer<ArrayBufferLike> | null;
-        fetchId: number;
-        shardPort: number;
-        droppedTombstonesEnd: Offset;
-        takesFlushReports: boolean;
-        isTiered: boolean;
-        hasComparedDeleted: boolean;
-        corruptEndOffset: Offset;
-        arrivedMs: number;
-        tombstonesStartOffset: Offset;
-        producers: {
-          producerId: ProducerId;
-          producerEpoch: ProducerEpoch;
-          coordinatorEpoch: number;
-          idleMs: number;
-          batches: {
-            lastSequence: number;
-            lastOffset: Offset;
-            offsetDelta: number;
-            timestamp: TimestampMs;
-          }[];
-        }[] | null;
-        hasMissedNothing: boolean;
       }[];
     }[], readonly {
       readonly partitions: readonly {
@@ -1254,6 +1254,7 @@ declare const apis: {
     }[], true>;
     requireStable: Field$1<boolean, boolean, true>;
     includeUncommitted: Field$1<boolean, boolean, true>;
+    includeExpired: Field$1<boolean, boolean, true>;
   }, {
     throttleTimeMs: Field$1<number, number, true>;
     topics: Field$1<{
@@ -1483,16 +1484,19 @@ declare const apis: {
     shareQuery: Field$1<{
       coordinators: number[];
       topics: {
+        name: string;
         topicId: Uuid;
         partitions: number[];
       }[];
     } | null, {
       readonly coordinators: readonly number[];
       readonly topics: readonly {
+        readonly name: string;
         readonly partitions: readonly number[];
         readonly topicId: Uuid;
       }[];
     } | null, true>;
+    includeExpired: Field$1<boolean, boolean, true>;
   }, {
     throttleTimeMs: Field$1<number, number, true>;
     errorCode: Field$1<number, number, false>;
@@ -6476,7 +6480,8 @@ interface GroupListing {
   readonly type: string;
   /**
    * Kafka's name, such as `Stable` or `Empty`; empty on brokers before 2.6. A rebalance is `PreparingRebalance` and
-   * `CompletingRebalance` in a classic group, and `Assigning` and `Reconciling` in one of type `consumer`.
+   * `CompletingRebalance` in a classic group, and `Assigning` and `Reconciling` in one of type `consumer`. With
+   * `includeExpired`, a group that has only expired offsets is `Expired`.
    */
   readonly state: string;
   /** `consumer` for consumer groups, and `share` for share groups. */
@@ -6486,6 +6491,8 @@ interface CommittedOffset extends TopicPartition {
   /** Offset of the next message that the group will read. In a share group, the start offset: all earlier records are finished. */
   readonly offset: number;
   readonly metadata: string;
+  /** Only with `includeExpired`: the offset has expired. Millrace's consumers continue there, but other clients don't. */
+  readonly isExpired?: true;
   /** Only in a share group. A count is null if the broker does not report it. */
   readonly share?: {
     /** The records from the start offset on that are not finished. Apache Kafka reports this from 4.2 on. */
@@ -6981,20 +6988,20 @@ export declare class Admin {
   listOffsets(queries: readonly WithTopicRef<OffsetQuery>[], options?: CallOptions & {
     readonly isolationLevel?: IsolationLevel | undefined;
   }): Promise<FoundOffset[]>;
-  /** All groups, sorted by name. With `broker`, only the groups that the broker with this id coordinates. */
+  /** All groups, sorted by name, or only those that `broker` coordinates. `includeExpired` adds those with only expired offsets. */
   listGroups(options?: CallOptions & {
     readonly broker?: number | undefined;
+    readonly includeExpired?: boolean | undefined;
   }): Promise<GroupListing[]>;
   /**
    * State and members, in the order of `groups`.
-   * @throws BrokerError GROUP_ID_NOT_FOUND; TOPIC_AUTHORIZATION_FAILED if a group of type `consumer` or `share` reads a
-   * topic that the client may not describe
+   * @throws BrokerError GROUP_ID_NOT_FOUND; TOPIC_AUTHORIZATION_FAILED if a `consumer` or `share` group reads a topic that ACLs hide
    */
   describeGroups(groups: readonly string[], options?: CallOptions & {
     readonly includeRaw?: boolean | undefined;
   }): Promise<GroupDescription[]>;
   /**
-   * A group's committed offsets, sorted by topic and partition. Subtract them from the end offsets to get its lag.
+   * A group's committed offsets, sorted by topic and partition. `includeExpired` adds the expired ones, where Millrace's consumers continue.
    * `includeNegative` adds the −1 and −2 that kafkajs commits to reset a group. Consumers treat those as no offset.
    *
    * For a share group, these are the start offsets, and `share` has the lag. `includeNegative` adds −1 for partitions that
@@ -7002,6 +7009,7 @@ export declare class Admin {
    */
   listGroupOffsets(group: string, options?: GroupOffsetOptions & {
     readonly includeNegative?: boolean | undefined;
+    readonly includeExpired?: boolean | undefined;
   }): Promise<CommittedOffset[]>;
   /**
    * Returns the `partitions` for which the group has a pending offset commit in an open transaction. A member that
@@ -8599,7 +8607,7 @@ interface RedriveOptions extends LetterSelection {
   readonly to?: 'group' | 'source' | undefined;
   /**
    * With `to: 'source'`, a dead letter is sent only to a topic in which the group has a committed offset, or to one of these.
-   * Name a topic here if the group's offsets have expired.
+   * Name a topic here if the group has lost its offsets.
    */
   readonly allowSources?: readonly string[] | undefined;
   /**
@@ -9923,13 +9931,11 @@ export declare class ScheduledMessages {
  * }, { stores: [balances] })
  * ```
  */
-export declare function store<Value>(name: string, serde: JsonSerde<Value>, options?: {
+export declare function store<Value, Input = Value, Whole = unknown>(name: string, serde: (Serde<Value, Input> | JsonSerde<NoInfer<Value>>) & {
+  readonly '~value'?: Whole;
+}, options?: {
   readonly ttlMs?: number | undefined;
-}): Store<Value>;
-/** Declares a store with any other serde. @throws ConfigError */
-export declare function store<Value, Input = Value>(name: string, serde: Serde<Value, Input>, options?: {
-  readonly ttlMs?: number | undefined;
-}): Store<Value, Input>;
+}): unknown extends Whole ? Store<Value, Input> : Store<Whole>;
 /** A serde's `encode` is a method, which TypeScript would also accept if it took only some of the values. */
 type SinkTopic<Key, Value> = Topic<unknown, unknown, Key, Value> & {
   readonly key: {
