@@ -67,7 +67,7 @@ export class Installation {
       jobs: { image: this.images.current },
       // The current image must be safe by its probe and its preStop hook alone. The chart's pause would hide their faults.
       ...(this.images.first === this.images.current && { minReadySeconds: 0 }),
-      // The chart demands these for an image whose tag is a version before 0.7.0.
+      // An image before 0.7.0 gives new topics one replica.
       ...(this.images.first !== this.images.current &&
         this.release.chart === CHART && {
           config: { 'default.replication.factor': 3, 'min.insync.replicas': 2 },

@@ -188,7 +188,7 @@ export const CLIENT_ERROR_CODES = {
   ],
   SUPERSEDED: [
     'A newer subscription has replaced this reader.',
-    'After a `break`, iterate over the same reader instead of subscribing again.',
+    'Use the newer subscription, or subscribe only once, with the option `unfinished`.',
   ],
   TIMEOUT: [
     'The call did not finish in time, retries included.',

@@ -177,6 +177,7 @@ async function checkPaths({ sim, producer, consumer }, serde, drawn, mayReject, 
   for (const { reason } of outcomes)
     assert.ok(reason === undefined || (mayReject && reason.code === 'ENCODE'), reason)
   const accepted = new Map([...drawn.entries()].filter(([index]) => outcomes[index].status === 'fulfilled'))
+  expect(accepted.size).toBeGreaterThan(0)
   const check = (path, messages) =>
     assert.deepEqual(
       { [path]: new Map(messages.map(({ key, value }) => [Number(key), value])) },
@@ -203,7 +204,7 @@ async function checkPaths({ sim, producer, consumer }, serde, drawn, mayReject, 
   check('store', stored)
   check('to', await read('results'))
   check('retry', retried)
-  if (accepted.size > 0) check('dead letter', await read('dlq.billing'))
+  check('dead letter', await read('dlq.billing'))
 }
 
 it('a pipeline rejects a topic whose schema has a transform, before it reads a record', () =>

@@ -204,6 +204,7 @@ class DefaultsRun {
     this.#await('cluster-heals', findFault)
     this.#writer.writeRound()
     this.#catchUp(this.#applications)
+    this.#ledger.haveTombstonesExpired = false
     this.#await('topics-are-safe', () => this.#operator.findUnsafeTopic())
     // Replicas may have been added meanwhile.
     this.#await('cluster-heals', findFault)

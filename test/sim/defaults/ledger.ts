@@ -41,7 +41,7 @@ export class Ledger {
   readonly users = new Map<string, string>()
   /** The compacted topic's last record, which is never a tombstone. */
   lastUser = { key: '', offset: -1 }
-  /** Whether the readers were stopped for longer than tombstones stay. */
+  /** Whether the readers were stopped for longer than tombstones stay, and have not caught up since. */
   haveTombstonesExpired = false
   /** The step that is being played. */
   context = 'at the start'

@@ -152,7 +152,7 @@ it('a run says in its commit at which message it has stopped, until another gets
     await sim.waitFor(() => run.status().handled === 1)
     await run.close()
     expect(numbers).toEqual([1])
-    expect(await committed()).toMatchObject({ offset: 5, metadata: expect.not.stringContaining(';') })
+    expect(await committed()).toMatchObject({ offset: 5, metadata: expect.stringMatching(/^topic:[^;]+$/) })
   }))
 
 it('a failing message does not stall a run with a breaker that searches for a crash', () =>

@@ -26,7 +26,10 @@ describe('order and concurrency', () => {
       await run.close()
       expect(most).toBe(expected)
       expect(sorted(seen)).toEqual(range(60))
-      expect(await committed()).toMatchObject({ offset: 60, metadata: expect.not.stringContaining(';') })
+      expect(await committed()).toMatchObject({
+        offset: 60,
+        metadata: expect.stringMatching(/^topic:[^;]+$/),
+      })
     }),
   )
 

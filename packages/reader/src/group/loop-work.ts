@@ -14,7 +14,7 @@ export interface CommitTarget extends TopicPartition {
 }
 
 const SUPERSEDED_MESSAGE =
-  'this loop was left, and a later subscription of the same consumer has its partitions now: to go on after a `break`, iterate over what the first `subscribe` returned'
+  'this loop was left, and a later subscription of the same consumer has its partitions now: use that subscription, or subscribe only once, with the option unfinished'
 const READ_AHEAD_MESSAGE =
   "a stream, sendMany or a wrapper reads ahead in this reader, so a commit would include messages that are still buffered. Use reader.pipeTo(sink) instead of pipeline(reader, sink) or Readable.from(reader), and consumer.transform instead of sendMany. Or subscribe with commit: 'manual', and name each message once it is stored: reader.commit(message)"
 

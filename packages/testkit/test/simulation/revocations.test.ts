@@ -144,7 +144,8 @@ describe('a delayed change does not undo a later one:', () => {
       await admin.alterClientQuotas(quota(null))
       const entity = [{ entityType: 'user', entityName: 'ann' }]
       const entries = [{ entity, ops: [{ key: 'producer_byte_rate', value: 9000, remove: false }] }]
-      await other.requestAny('AlterClientQuotas', { entries, knownOffset })
+      const response = await other.requestAny('AlterClientQuotas', { entries, knownOffset })
+      expect(JSON.stringify(response)).toContain('Send it again')
       expect(await admin.describeClientQuotas()).toEqual([])
     }))
 
