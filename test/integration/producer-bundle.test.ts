@@ -22,7 +22,7 @@ const PRODUCER_APIS =
   TxnOffsetCommit`.split(/\s+/)
 /** For each part, a text that survives minification. */
 const MARKERS = {
-  consumer: 'maxPollIntervalMs',
+  consumer: 'cooperative-sticky',
   'heartbeat thread': 'parentPort',
   admin: 'describeCluster',
   scheduler: 'ScheduledMessages',

@@ -116,7 +116,7 @@ describe('a queue with workers', () => {
           ids.push(attempt.id)
           return never(attempt)
         }
-        const run = rig.consumer().work(orders, handler, { concurrency: 3, closeTimeoutMs: 1 })
+        const run = rig.consumer().work(orders, handler, { concurrency: 3 })
         await rig.sim.waitFor(() => ids.length === 3)
         await rig.sim.sleep(500)
         const jobs = rig.consumer().jobs(orders)
