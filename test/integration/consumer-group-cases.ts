@@ -73,12 +73,12 @@ class Member {
   readonly done: Promise<void>
 
   constructor(
-    options: Omit<ConsumerOptions, 'bootstrap'> & { topic: string },
+    { topic, ...options }: Omit<ConsumerOptions, 'bootstrap'> & { topic: string },
     subscribe: SubscribeOptions = {},
     process: (value: number, member: Member) => Promise<void> | void = () => {},
   ) {
     this.consumer = new Consumer({ bootstrap, ...protocol, ...options })
-    this.reader = this.consumer.subscribe(options.topic, subscribe)
+    this.reader = this.consumer.subscribe(topic, subscribe)
     this.done = this.#run(process)
   }
 

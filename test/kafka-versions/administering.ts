@@ -12,7 +12,7 @@ const run = promisify(execFile)
 
 export function administering(broker: () => BrokerUnderTest): void {
   it('creates, describes and deletes a topic', async () => {
-    await using admin = new Admin(broker())
+    await using admin = new Admin({ bootstrap: broker().bootstrap })
     const configs = { 'retention.ms': '7000' }
     await admin.createTopics([{ name: 'short', partitions: 2, replicationFactor: 1, configs }])
     const [described] = await admin.describeTopics(['short'])
@@ -22,7 +22,7 @@ export function administering(broker: () => BrokerUnderTest): void {
   })
 
   it('changes one config and leaves the others', async () => {
-    await using admin = new Admin(broker())
+    await using admin = new Admin({ bootstrap: broker().bootstrap })
     const configs = { 'retention.ms': '7000', 'segment.bytes': '2000000' }
     await admin.createTopics([{ name: 'tuned', partitions: 1, configs }])
     await admin.alterConfigs([{ type: 'topic', name: 'tuned', set: { 'retention.ms': '8000' } }])
@@ -36,10 +36,10 @@ export function administering(broker: () => BrokerUnderTest): void {
   })
 
   it('adds partitions, and deletes records', async () => {
-    await using admin = new Admin(broker())
+    await using admin = new Admin({ bootstrap: broker().bootstrap })
     await admin.createTopics([{ name: 'grown', partitions: 1 }])
     await admin.createPartitions([{ name: 'grown', totalPartitions: 3 }])
-    await using producer = new Producer(broker())
+    await using producer = new Producer({ bootstrap: broker().bootstrap })
     const records = Array.from({ length: 5 }, () => ({ value: 'x', partition: 2 }))
     await producer.sendMany('grown', records)
     const target = { topic: 'grown', partition: 2 }

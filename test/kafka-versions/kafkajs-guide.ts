@@ -22,7 +22,7 @@ const MODULES = { kafkajs, millrace: { Admin, Consumer, Producer } }
 export function kafkajsGuide(broker: () => BrokerUnderTest): void {
   const [connect, close, ...examples] = sections()
   beforeAll(async () => {
-    await using admin = new Admin(broker())
+    await using admin = new Admin({ bootstrap: broker().bootstrap })
     await admin.createTopics([{ name: 'customers', partitions: 6 }])
   })
 
