@@ -26,7 +26,8 @@ function afterExpiry(groups: string[], body, prepare = async (_rig, _sim) => {})
     await sim.kill(1)
     await sim.fastForward(31 * 86_400_000)
     // With its clock checkpoint, the broker would doubt the new date for two hours.
-    using _read = vi.spyOn(ClockCheckpoint.prototype, 'read').mockReturnValue(null)
+    using read = vi.spyOn(ClockCheckpoint.prototype, 'read')
+    read.mockReturnValue(null)
     await sim.restart(1)
     await sim.waitFor(async () => (await rig.admin.listGroups()).length === 0, { timeoutMs: 20_000 })
     await body(rig, sim)
@@ -69,7 +70,8 @@ test("an expired group's dead letters and state need --force", () =>
     async (rig, sim) => {
       await rig.producer.send('dlq.billing', { value: 'failed' })
       await rig.send('bank', 'a')
-      await using _run = rig.startCounter('transform', 'bank')
+      await using run = rig.startCounter('transform', 'bank')
+      await run.ready
       await sim.waitFor(async () => (await sim.records('bank-out')).length > 0)
     },
   ))
@@ -91,7 +93,7 @@ test('kafkajs continues at expired offsets, and starts an added partition and a 
       await consumer.run({ eachMessage: async ({ message }) => void seen.push(String(message.value)) })
       await sim.sleep(1000)
       await consumer.disconnect()
-      return seen.toSorted()
+      return seen.toSorted((a, b) => a.localeCompare(b))
     }
     expect([await consume('billing'), await consume('new')]).toEqual([['c', 'd'], []])
   }))
