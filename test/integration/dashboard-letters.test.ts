@@ -10,6 +10,7 @@ import { notice, ready, runCommand } from '../rig/dashboard-dialog.ts'
 import { openBrowser, openPage } from '../rig/dashboard-page.ts'
 
 const BYTES = Buffer.from([0, 0xff, 0xfe, 0x41])
+const KEPT_ID = { key: 'millrace.id', value: expect.any(Buffer) }
 const browser = await openBrowser()
 const server = await startEmbeddedServer({ settings: { 'http.listeners': '127.0.0.1:0' } })
 const { bootstrap } = server
@@ -163,7 +164,7 @@ describe.skipIf(browser === null)('closing dead letters in the dashboard', () =>
       await expect.poll(() => group.handled.length).toBe(offset + 1)
     }
     const value = Buffer.from('{\r\n"<b>it\'s</b> $(é)": 12\r\n}\r\n')
-    const edited = { key: BYTES, value, headers: [...kept, { key: 'v', value: Buffer.from('2') }] }
+    const edited = { key: BYTES, value, headers: [...kept, { key: 'v', value: Buffer.from('2') }, KEPT_ID] }
     expect(group.handled).toEqual([edited, edited])
   })
 
@@ -192,7 +193,7 @@ describe.skipIf(browser === null)('closing dead letters in the dashboard', () =>
     await page.getByText('Removed.').waitFor()
     await ready(page, 'Redrive').click()
     await page.getByText('This dead letter was redriven.').waitFor()
-    const edited = { key: Buffer.from([0, 0xfd]), value, headers: [{ key: 'fixed', value: null }] }
+    const edited = { key: Buffer.from([0, 0xfd]), value, headers: [{ key: 'fixed', value: null }, KEPT_ID] }
     await expect.poll(() => group.handled).toEqual([edited])
   })
 })
